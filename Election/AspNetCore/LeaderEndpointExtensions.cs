@@ -27,8 +27,8 @@ public static class LeaderEndpointExtensions
     /// <param name="election">The name of an election that is registered with this host.</param>
     /// <param name="redirect">
     /// Whether followers redirect to the leader. If false, they always respond with 503, so that a load balancer tries
-    /// the next node. Use false if clients cannot reach individual nodes, or send an <c>Authorization</c> header.
-    /// Default: true.
+    /// the next node. Use false if clients cannot reach individual nodes, or if they send an <c>Authorization</c>
+    /// header. Default: true.
     /// </param>
     public static TBuilder RequireLeader<TBuilder>(this TBuilder endpoint, string election, bool redirect = true)
         where TBuilder : IEndpointConventionBuilder

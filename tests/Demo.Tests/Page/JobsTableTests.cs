@@ -13,9 +13,6 @@ namespace AspireElection.Tests.Page;
 [Suite(TestSuite.Smoke)]
 public sealed class JobsTableTests : PageTestBase
 {
-    private const string Frame = "Shop.Report.Save in Report.cs:42";
-    private const string TraceId = "514a672daf56cff1aa68917200d9fc75";
-
     [Fact]
     public async Task The_page_stays_current_while_its_application_shuts_down()
     {
@@ -121,7 +118,8 @@ public sealed class JobsTableTests : PageTestBase
     {
         var term = await LeadAsync(Memory);
         for (var i = 0; i < 40; i++)
-            await RecordRunAsync(Memory, term, $"job-{i:00}", error: i is 17 or 38 ? "Line one.\nLine two." : null);
+            await RecordedRun.WriteAsync(
+                Memory, term, $"job-{i:00}", error: i is 17 or 38 ? "Line one.\nLine two." : null);
         var dashboard = await DashboardAsync(Memory);
 
         // The right edge of the timeline advances in steps, so it reaches the latest runs after the table does.
@@ -144,7 +142,7 @@ public sealed class JobsTableTests : PageTestBase
     [Fact]
     public async Task The_standalone_page_sends_stack_frames_only_in_response_to_its_admin_key()
     {
-        await RecordRunAsync(Files, await LeadAsync(Files), "report", "The disk is full.");
+        await RecordedRun.WriteAsync(Files, await LeadAsync(Files), "report", "The disk is full.");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("id=\"frame/");
         using var admin = new Visitor(dashboard);
@@ -152,9 +150,10 @@ public sealed class JobsTableTests : PageTestBase
 
         foreach (var path in new[] { "/", PageOf("report") })
         {
-            Assert.Contains(Frame, await GetAsync(path, admin.Key), StringComparison.Ordinal);
-            Assert.DoesNotContain(Frame, await GetAsync(path, "guessed"), StringComparison.Ordinal);
-            Assert.DoesNotContain(Frame, await dashboard.Http.GetStringAsync(path), StringComparison.Ordinal);
+            Assert.Contains(RecordedRun.Frame, await GetAsync(path, admin.Key), StringComparison.Ordinal);
+            Assert.DoesNotContain(RecordedRun.Frame, await GetAsync(path, "guessed"), StringComparison.Ordinal);
+            Assert.DoesNotContain(
+                RecordedRun.Frame, await dashboard.Http.GetStringAsync(path), StringComparison.Ordinal);
         }
 
         async Task<string> GetAsync(string path, string key)
@@ -169,7 +168,7 @@ public sealed class JobsTableTests : PageTestBase
     [Fact]
     public async Task An_embedded_page_links_a_trace_to_the_dashboard_that_the_AppHost_has_named()
     {
-        await RecordRunAsync(Memory, await LeadAsync(Memory), "report", error: null);
+        await RecordedRun.WriteAsync(Memory, await LeadAsync(Memory), "report", error: null);
         var builder = WebApplication.CreateBuilder(
             ["--urls=http://127.0.0.1:0", "--ASPIRE_DASHBOARD_LINK=http://localhost:15080"]);
         builder.Logging.ClearProviders();
@@ -184,7 +183,7 @@ public sealed class JobsTableTests : PageTestBase
             {
                 using var response = await http.GetAsync($"{app.Urls.Single()}/election{PageOf("report")}");
                 var page = await response.Content.ReadAsStringAsync();
-                return page.Contains($"href=\"http://localhost:15080/traces/detail/{TraceId}\"");
+                return page.Contains($"href=\"http://localhost:15080/traces/detail/{RecordedRun.TraceId}\"");
             },
             "the job's page links to the trace",
             within: TimeSpan.FromSeconds(90));
@@ -201,18 +200,4 @@ public sealed class JobsTableTests : PageTestBase
         Assert.Equal(expected, JobText.Schedule(stored));
 
     private static string PageOf(string job) => $"/job?election={Election}&job={job}";
-
-    /// <summary>Writes the record of a job with one run, which has failed if there is an error.</summary>
-    private static async Task RecordRunAsync(IElectionStore store, Term term, string job, string? error)
-    {
-        var now = BootClock.Instance.GetUtcNow();
-        var site = error is null ? null : new ErrorSite("System.IO.IOException", [Frame]);
-        var outcome = error is null ? "done" : "failed";
-        var run = new PastRun { Started = now, Node = "n1", Term = 1, Outcome = outcome, Site = site?.Id };
-        var state = new JobState { Job = job, Schedule = "every 1800s", State = outcome, LastError = error };
-        await store.WriteAsync(term, $"jobs/{job}", state.ToJson(), default);
-        await store.WriteAsync(term, $"jobs/{job}/runs", PastRun.ToJson([run with { TraceId = TraceId }]), default);
-        if (site is not null)
-            await store.WriteAsync(term, $"jobs/{job}/frames", ErrorSite.ToJson([site]), default);
-    }
 }

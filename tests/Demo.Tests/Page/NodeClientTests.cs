@@ -34,7 +34,7 @@ public sealed class NodeClientTests
             () => client.SendCommandAsync(address, "shop", "resign", node, "the workers' own token", default)));
         var times = await Task.WhenAll(verification, command).WaitAsync(TimeSpan.FromSeconds(25));
 
-        // A busy machine can delay the timer by seconds, so the setting stands in for an upper bound.
+        // A busy machine can delay the timer by seconds, so the test checks the setting instead of an upper bound.
         var expected = TimeSpan.FromSeconds(expectedSeconds);
         Assert.Equal(expected, settings.ToPageSettings().DrillTimeout);
         Assert.True(times.Min() > expected - TimerTolerance, $"It waited only {times.Min()}.");

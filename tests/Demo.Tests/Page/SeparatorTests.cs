@@ -1,7 +1,5 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using AspireElection.Jobs;
-using AspireElection.Timing;
 
 namespace AspireElection.Tests.Page;
 
@@ -46,16 +44,7 @@ public sealed class SeparatorTests : PageTestBase
     public async Task The_links_below_the_node_of_a_run_do_not_begin_with_a_separator(string aspire, string expected)
     {
         var term = await LeadAsync(Memory, "worker-1");
-        var state = new JobState { Job = "report", Schedule = "every 1800s", State = "done" };
-        var run = new PastRun
-        {
-            Started = BootClock.Instance.GetUtcNow(),
-            Node = "worker-1",
-            Term = term.Token,
-            Outcome = "done",
-        };
-        await Memory.WriteAsync(term, "jobs/report", state.ToJson(), default);
-        await Memory.WriteAsync(term, "jobs/report/runs", PastRun.ToJson([run]), default);
+        await RecordedRun.WriteAsync(Memory, term, "report", error: null);
         var dashboard = await DashboardAsync(Memory, aspire);
         await dashboard.PageAsync("job=report");
 
