@@ -22,6 +22,7 @@ internal static class Releases
         new("9fb43e2", Defines: []),
         new("f4174cc", Defines: []),
         new("9d95bb1", Defines: []),
+        new("748776c", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
