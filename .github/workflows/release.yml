@@ -100,3 +100,8 @@ jobs:
           ${{ github.run_attempt != '1' && '--skip-duplicate' || '' }}
         env:
           KEY: ${{ steps.login.outputs.NUGET_API_KEY }}
+      # A skipped package's symbols are skipped too, even if their upload is what failed.
+      - if: github.run_attempt != '1'
+        run: dotnet nuget push "*.snupkg" --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
+        env:
+          KEY: ${{ steps.login.outputs.NUGET_API_KEY }}

@@ -10,6 +10,8 @@ public sealed class ReleaseTests
 
     private static readonly YamlNode s_release = Workflow("release.yml");
 
+    private static YamlSequenceNode PublishSteps => (YamlSequenceNode)s_release["jobs"]["publish"]["steps"];
+
     [Fact]
     public async Task Packing_validates_the_package() => Assert.Equal(
         "true",
@@ -67,8 +69,19 @@ public sealed class ReleaseTests
     [Fact]
     public void Duplicates_are_skipped_only_when_the_run_is_repeated()
     {
-        var push = Assert.Single(Scalars(s_release["jobs"]), text => text.Contains("--skip-duplicate"));
+        var firstRun = PublishSteps.Where(step => !IsOnlyForRepeatedRuns(step)).SelectMany(Scalars);
+
+        var push = Assert.Single(firstRun, text => text.Contains("--skip-duplicate"));
         Assert.Contains("${{ github.run_attempt != '1' && '--skip-duplicate' || '' }}", push, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_repeated_run_ends_by_pushing_the_missing_symbol_packages()
+    {
+        var last = PublishSteps.Last();
+
+        Assert.True(IsOnlyForRepeatedRuns(last));
+        Assert.Matches("""^dotnet nuget push "\*\.snupkg" .*--skip-duplicate""", (string?)last["run"]);
     }
 
     [Fact]
@@ -81,6 +94,9 @@ public sealed class ReleaseTests
         Assert.DoesNotContain(Scalars(jobs), s => s.Contains("secrets", StringComparison.Ordinal));
         Assert.DoesNotContain(Scalars(jobs["publish"]), s => s.Contains("checkout", StringComparison.Ordinal));
     }
+
+    private static bool IsOnlyForRepeatedRuns(YamlNode step) =>
+        Keys(step).Contains("if") && (string?)step["if"] == "github.run_attempt != '1'";
 
     private static IEnumerable<string> Keys(YamlNode node) =>
         ((YamlMappingNode)node).Children.Keys.Select(key => (string)key!);
