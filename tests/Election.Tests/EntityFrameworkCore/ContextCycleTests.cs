@@ -12,7 +12,7 @@ public sealed class ContextCycleTests
     [InlineData(typeof(ILeaderElection))]
     [InlineData(typeof(Elections))]
     [InlineData(typeof(WarmCache<string>))]
-    public async Task A_context_that_needs_its_own_election_fails_the_start_with_advice(Type injected)
+    public async Task A_context_that_needs_its_own_election_fails_the_start_with_the_cause(Type injected)
     {
         var starting = Task.Run(async () =>
         {
@@ -27,7 +27,11 @@ public sealed class ContextCycleTests
         var error = await Assert.ThrowsAsync<InvalidOperationException>(
             () => starting.WaitAsync(TimeSpan.FromSeconds(30)));
 
-        Assert.Matches("'shop' runs on ShopContext.*Inject IServiceProvider", error.Message);
+        // From .NET 11, the container detects a cycle through factories before the library can.
+        if (Environment.Version.Major >= 11)
+            Assert.StartsWith("A circular dependency was detected", error.Message);
+        else
+            Assert.Matches("'shop' runs on ShopContext.*Inject IServiceProvider", error.Message);
     }
 
     [Fact]
