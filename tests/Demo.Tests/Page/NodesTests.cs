@@ -29,10 +29,10 @@ public sealed class NodesTests : PageTestBase
         [
             "data-fact=\"round-trip\"[^>]*>store latency (under )?[\\d.]+ m?s</span>",
             $"data-fact=\"version\">{version}</span>",
-            "(?s)(title=\"The node could not be queried\">(store latency )?&#x2014;</span>.*){4}",
-            "title=\"Not queried: DASHBOARD_WORKER_HOSTS does not allow this host\">&#x2014;</span>",
-            "title=\"This node has no address\">&#x2014;</span>",
-            $"title=\"A different node responded at {worker.Http.BaseAddress!.Authority}\">&#x2014;</span>",
+            "(?s)(title=\"The node could not be queried\">(version unknown|store latency &#x2014;)</span>.*){4}",
+            "title=\"Not queried: DASHBOARD_WORKER_HOSTS does not allow this host\">version unknown</span>",
+            "title=\"This node has no address\">version unknown</span>",
+            $"title=\"A different node responded at {worker.Http.BaseAddress!.Authority}\">version unknown</span>",
             // A tooltip alone is not accessible by keyboard or touch.
             "<span class=\"visually-hidden\">\\(The node could not be queried\\)</span>",
             "<span class=\"visually-hidden\">\\(This node has no address\\)</span>",

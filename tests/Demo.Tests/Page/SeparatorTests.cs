@@ -24,9 +24,9 @@ public sealed class SeparatorTests : PageTestBase
     }
 
     [Theory]
-    [InlineData(Aspire, "worker-1", "no address — · traces · logs")]
-    [InlineData(Aspire, "laptop", "no address —")]
-    [InlineData(NoAspire, "worker-1", "no address —")]
+    [InlineData(Aspire, "worker-1", "no address version unknown · traces · logs")]
+    [InlineData(Aspire, "laptop", "no address version unknown")]
+    [InlineData(NoAspire, "worker-1", "no address version unknown")]
     public async Task A_separator_follows_the_version_of_a_member_only_if_links_do(
         string aspire, string node, string expected)
     {
