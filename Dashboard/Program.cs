@@ -14,7 +14,9 @@ if (builder.Configuration["ELECTION_STORE"] == "postgres")
 else
     election.UseRedis("redis");
 
-Demo.Apply(flags, builder); // Other stores, several elections and failover tests.
+// Replaces the observer above with a page that only reads the store, and adds other stores, several elections and
+// failover tests.
+Demo.Apply(flags, builder);
 
 var app = builder.Build();
 Demo.UseHostSettings(app); // Accepted host names and console output.

@@ -52,6 +52,7 @@ internal static class Demo
         builder.Services.RemoveWhere(IsPartOfObserver);
         builder.WebHost.Listen(settings.Urls);
         builder.Services.Configure<SocketTransportOptions>(LiveUpdates.LimitSendBuffer);
+        // At Information, ASP.NET Core logs each request's URL, which would expose the token of the admin link.
         builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
         // A failed start is reported in one line, so the host's own error log would be a duplicate.
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical);
