@@ -28,7 +28,7 @@ public sealed class SqlFileErrorTests(PostgresServer postgres) : SqlFileFacts(po
         await Postgres.QueryAsync($"CREATE DATABASE {Database}");
         await using var replica = new Replica("node", Store, election =>
         {
-            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ThroughPooler ?? ConnectionString));
+            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ReplicaConnectionString ?? ConnectionString));
             election.AddSqlMigrations(_ => [new("1.sql", Prices)]).AddSqlMigrations(_ => [new(name, "ROLLBACK")]);
         });
 
@@ -43,7 +43,7 @@ public sealed class SqlFileErrorTests(PostgresServer postgres) : SqlFileFacts(po
     {
         await MigrateAsync(Prices);
         await using var pooler = await PgBouncer.StartAsync(Postgres, "transaction");
-        ThroughPooler = $"{pooler.ConnectionString};Database={Database}";
+        ReplicaConnectionString = $"{pooler.ConnectionString};Database={Database}";
         var error = await FailAsync(Prices, "-- aspire-election:no-transaction\nVACUUM prices");
         Assert.StartsWith(
             "2.sql runs outside a transaction and needs one server session", error, StringComparison.Ordinal);

@@ -20,13 +20,14 @@ public abstract class SqlFileFacts(PostgresServer postgres) : IClassFixture<Post
     protected string Database { get; } = $"shop_{Guid.NewGuid():n}";
 
     /// <summary>Replaces the connection string of the replicas that are created afterward.</summary>
-    protected string? ThroughPooler { get; set; }
+    protected string? ReplicaConnectionString { get; set; }
 
     protected string ConnectionString => $"{Postgres.ConnectionString};Database={Database}";
 
     public ValueTask DisposeAsync() => Store.DisposeAsync();
 
-    protected async Task MigrateAsync(params string[] files)
+    /// <summary>Applies the files, and returns the replica's log.</summary>
+    protected async Task<IReadOnlyList<string>> MigrateAsync(params string[] files)
     {
         await using var replica = CreateReplica(Store, files);
         var waiting = replica.WaitForAsync();
@@ -37,6 +38,7 @@ public abstract class SqlFileFacts(PostgresServer postgres) : IClassFixture<Post
             "the migrations end",
             within: TimeSpan.FromMinutes(1));
         Assert.True(waiting.IsCompletedSuccessfully, string.Join('\n', replica.Log));
+        return [.. replica.Log];
     }
 
     protected async Task<string> FailAsync(params string[] files)
@@ -56,7 +58,7 @@ public abstract class SqlFileFacts(PostgresServer postgres) : IClassFixture<Post
         SqlMigration[] migrations = [.. files.Select((sql, index) => new SqlMigration($"{index + 1}.sql", sql))];
         return new("node", store, election =>
         {
-            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ThroughPooler ?? ConnectionString));
+            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ReplicaConnectionString ?? ConnectionString));
             election.AddSqlMigrations(_ => migrations);
         });
     }

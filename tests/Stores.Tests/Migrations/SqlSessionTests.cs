@@ -124,6 +124,17 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
         Assert.Equal(1L, await CountSessionsAsync());
     }
 
+    [Theory]
+    [InlineData("SET search_path = ''")]
+    [InlineData("DO $$ BEGIN IF false THEN ALTER ROLE postgres SET search_path = sales; END IF; END $$")]
+    [InlineData("DO $$ BEGIN RAISE WARNING 'check the prices'; END $$")]
+    public async Task A_file_that_changes_no_default_shares_the_session(string statement)
+    {
+        await MigrateAsync(RecordSession, $"{RecordSession}; {statement}", RecordSession);
+
+        Assert.Equal(1L, await CountSessionsAsync());
+    }
+
     [Fact]
     public async Task Constraints_stay_deferred_while_a_deferred_trigger_runs() =>
         await MigrateAsync($"""
