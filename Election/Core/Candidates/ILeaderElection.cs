@@ -113,9 +113,10 @@ public interface ILeaderElection
     /// returns the leadership if the run fails or is canceled.
     /// </para>
     /// <para>
-    /// The first wait after this process has called <see cref="RunJobAsync"/> for the job returns only when the
-    /// requested run or a later one has succeeded. If the request is canceled or fails for the last time, the node logs
-    /// event 99, and the call continues as any other wait.
+    /// The first wait after this process has called <see cref="RunJobAsync"/> for the job returns when the requested
+    /// run or a later one has succeeded. If the request is canceled or fails for the last time, the node logs event 99,
+    /// and the call continues as any other wait. For a <see cref="JobSchedule.Once"/> job whose version has succeeded
+    /// before, it then returns despite the failure.
     /// </para>
     /// <para>
     /// If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it
