@@ -24,6 +24,7 @@ internal static class Releases
         new("9d95bb1", Defines: []),
         new("748776c", Defines: []),
         new("629626d", Defines: []),
+        new("5443e47", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
