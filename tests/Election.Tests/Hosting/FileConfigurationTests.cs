@@ -3,7 +3,6 @@ using AspireElection.Stores.InProcess;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.FileProviders;
-using Microsoft.Extensions.Primitives;
 
 namespace AspireElection.Tests.Hosting;
 
@@ -24,18 +23,35 @@ public sealed class FileConfigurationTests : IDisposable
     [InlineData(Invalid, "Could not parse the JSON file. See line 1.")]
     [InlineData("{\n \"AspireElection\": {", "Could not parse the JSON file. See line 2.")]
     [InlineData("", "The file is empty.")]
+    [Suite(TestSuite.Smoke)]
     public async Task A_file_that_fails_to_parse_keeps_the_previous_settings_and_logs_one_error(
         string text, string problem)
     {
+        _folder.Save(Json, Restricted);
+        using var files = new PhysicalFileProvider(_folder.PathOf(""));
+        using var configuration = new ConfigurationManager();
+        configuration.AddJsonFile(files, Json, optional: false, reloadOnChange: true);
+        await using var replica = await StartAsync(configuration);
+
+        await File.WriteAllTextAsync(_folder.PathOf(Json), text);
+        await replica.UntilLoggedAsync($"{Json}: {problem}");
+
+        Assert.Equal((true, Disabled), SettingsOf(replica));
+        Assert.Single(ErrorsOf(replica));
+        Assert.DoesNotContain(replica.Log, line => line.Contains("secret", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Reloads_of_another_source_do_not_repeat_the_error_of_an_invalid_file()
+    {
         await using var replica = await StartAsync(Restricted);
 
-        _folder.Save(Json, text);
+        _folder.Save(Json, Invalid);
         _other.Reload();
         _other.Reload();
 
         Assert.Equal((true, Disabled), SettingsOf(replica));
-        Assert.Contains($"{Json}: {problem}", Assert.Single(ErrorsOf(replica)), StringComparison.Ordinal);
-        Assert.DoesNotContain(replica.Log, line => line.Contains("secret", StringComparison.Ordinal));
+        Assert.Single(ErrorsOf(replica));
     }
 
     [Theory]
@@ -47,7 +63,7 @@ public sealed class FileConfigurationTests : IDisposable
         await using var replica = await StartAsync("{}");
 
         _folder.Save(Ini, text);
-        _other.Reload();
+        await replica.UntilLoggedAsync(Ini);
 
         Assert.True(replica.Node.Standby);
         Assert.DoesNotContain("secret", Assert.Single(ErrorsOf(replica)), StringComparison.Ordinal);
@@ -114,6 +130,13 @@ public sealed class FileConfigurationTests : IDisposable
     private static IEnumerable<string> ErrorsOf(Replica replica) =>
         replica.Log.Where(line => line.Contains("remain in effect", StringComparison.Ordinal));
 
+    private static Task<Replica> StartAsync(IConfiguration configuration, Action<ElectionOptions>? configure = null) =>
+        new Replica(
+            "a",
+            new InProcessStore(),
+            election => election.AddJob("job", JobSchedule.Manual, () => { }).Services.AddSingleton(_ => configuration),
+            configure).StartAsync();
+
     private Task<Replica> StartAsync(string json, Action<ElectionOptions>? configure = null)
     {
         _folder.Save(Json, json);
@@ -127,48 +150,6 @@ public sealed class FileConfigurationTests : IDisposable
             .Build();
         var configuration = new ConfigurationManager();
         configuration.AddConfiguration(files).AddConfiguration(_other);
-        return new Replica(
-            "a",
-            new InProcessStore(),
-            election => election.AddJob("job", JobSchedule.Manual, () => { })
-                .Services.AddSingleton<IConfiguration>(_ => configuration),
-            configure).StartAsync();
-    }
-
-    /// <summary>A folder that reports changes synchronously, so that a test controls the order of reloads.</summary>
-    private sealed class SettingsFolder : IFileProvider, IDisposable
-    {
-        private readonly LockFolder _folder = new();
-        private readonly Dictionary<string, ConfigurationReloadToken> _tokens = [];
-
-        public string PathOf(string name) => Path.Combine(_folder.Path, name);
-
-        /// <summary>Writes the file, or deletes it if <paramref name="text"/> is null.</summary>
-        public void Save(string name, string? text)
-        {
-            if (text is null)
-                File.Delete(PathOf(name));
-            else
-                File.WriteAllText(PathOf(name), text);
-            try
-            {
-                if (_tokens.Remove(name, out var token))
-                    token.OnReload();
-            }
-            catch (AggregateException error) when (error.InnerException is InvalidDataException)
-            {
-                // A file watcher also discards the exception of a file that fails to parse.
-            }
-        }
-
-        public IFileInfo GetFileInfo(string subpath) =>
-            new Microsoft.Extensions.FileProviders.Physical.PhysicalFileInfo(new FileInfo(PathOf(subpath)));
-
-        public IDirectoryContents GetDirectoryContents(string subpath) => NotFoundDirectoryContents.Singleton;
-
-        public IChangeToken Watch(string filter) =>
-            _tokens.GetValueOrDefault(filter) ?? (_tokens[filter] = new ConfigurationReloadToken());
-
-        public void Dispose() => _folder.Dispose();
+        return StartAsync(configuration, configure);
     }
 }
