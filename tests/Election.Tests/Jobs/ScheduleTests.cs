@@ -96,9 +96,15 @@ public sealed class ScheduleTests
     [InlineData("0 0 8 ? * 2-6", "'2-6' means TUE-SAT here, but MON-FRI in Quartz")]
     [InlineData("0 0 8 ? * 6#3", "'6#3' means SAT#3 here, but FRI#3 in Quartz")]
     [InlineData("0 0 30 2 *", "this date never occurs")]
+    [InlineData("0 2 * * ? *", "If this expression is from AWS, remove its last field")]
+    [InlineData("0 8 ? * 2 *", "If this expression is from AWS, remove its last field")]
+    [InlineData("0 2 * * ?", null)]
+    [InlineData("0 2 * * * *", null)]
+    [InlineData("0 0 2 * * ?", null)]
+    [InlineData("0 0 2 ? * *", null)]
     [InlineData("0 0 8 ? * MON#2", null)]
     [InlineData("0 8 * * 1-5", null)]
-    public async Task A_cron_expression_that_differs_in_Quartz_or_never_occurs_is_accepted_with_a_warning(
+    public async Task A_cron_expression_that_differs_in_Quartz_or_AWS_or_never_occurs_is_accepted_with_a_warning(
         string expression, string? warning)
     {
         await using var store = new InProcessStore();
@@ -122,6 +128,12 @@ public sealed class ScheduleTests
     public void Cron_accepts_white_space_and_full_day_and_month_names_and_both_day_fields_must_match(
         string expression, string next) =>
         Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T00:00:00Z")));
+
+    [Theory]
+    [InlineData("0 2 * * ? *", "2026-01-01T12:02:00Z")]
+    [InlineData("0 2 * * ?", "2026-01-02T02:00:00Z")]
+    public void A_daily_expression_from_AWS_runs_every_hour_until_its_year_is_removed(string expression, string next) =>
+        Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T12:00:00Z")));
 
     [Fact]
     public void A_cron_interval_runs_in_both_passes_of_the_hour_repeated_when_daylight_saving_time_ends() =>
