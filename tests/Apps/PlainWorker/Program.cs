@@ -9,7 +9,7 @@ AddElection("shop")
     .AddLeaderJob("report", JobSchedule.Cron("0 2 1 1 *"), (_, _) => WorkAsync("report"), JobRetry.Never)
     .AddLeaderJob("plain", JobSchedule.Manual, (_, token) => Task.Delay(Timeout.Infinite, token))
     .AddPartitionedJob("bill", JobSchedule.Manual, 4, (context, _) => WorkAsync($"bill-{context.Partition!.Key}"));
-AddElection("mail");
+AddElection(builder.Configuration["SecondElection"] ?? "mail");
 
 await builder.Build().RunAsync();
 

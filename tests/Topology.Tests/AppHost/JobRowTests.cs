@@ -141,6 +141,24 @@ public sealed class JobRowTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_shared_election_is_healthy_if_each_project_also_has_a_separate_one()
+    {
+        await StartAsync(builder => builder.AddProject<Projects.PlainWorker>("second")
+            .WithEnvironment("Folder", folder.FullName)
+            .WithEnvironment("SecondElection", "reports")
+            .WithElection("shop")
+            .WithElection("reports"));
+
+        await UntilAsync("second", "election.role", "follower", "leader");
+        await UntilAsync("plain", "election.role", "follower", "leader");
+        await app.RunJobAsync("shop", "report");
+        var successor = await app.ResignLeaderAsync("shop");
+
+        var row = await UntilAsync("shop", "election.leader", successor);
+        Assert.Empty(row.Snapshot.HealthReports);
+    }
+
+    [Fact]
     public async Task A_misspelled_election_is_reported_and_its_project_still_waits_for_its_migrations()
     {
         const string Cause = "second-1 has no election 'shpo'; it has: shop, mail";
