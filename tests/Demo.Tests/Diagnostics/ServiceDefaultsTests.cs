@@ -88,6 +88,19 @@ public sealed class ServiceDefaultsTests
         Assert.Null(otherSpan);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(" ")]
+    public async Task An_application_with_a_blank_name_starts_and_traces_its_requests(string name)
+    {
+        _builder.Environment.ApplicationName = name;
+        _builder.AddServiceDefaults();
+
+        var span = Assert.Single(await ExportAsync("/orders"));
+
+        Assert.Equal("/orders", span.GetTagItem("url.path"));
+    }
+
     private static async Task<HttpClient> StartAsync(WebApplication app)
     {
         await app.StartAsync();
