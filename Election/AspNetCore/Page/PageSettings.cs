@@ -31,6 +31,12 @@ internal sealed class PageSettings
     /// <summary>The authorization policy that a user must satisfy to control <see cref="LocalCandidate"/>.</summary>
     public string? Policy { get; init; }
 
+    /// <summary>
+    /// Whether the page queries nodes for their version and store latency. The nodes of an application that embeds the
+    /// page do not serve the endpoint that reports them.
+    /// </summary>
+    public bool QueriesNodes => LocalCandidate is null;
+
     /// <summary>Whether the election page has a failover test section and its endpoints.</summary>
     public bool HasDrills => LocalCandidate is null ? !IsPublic : Policy is not null;
 

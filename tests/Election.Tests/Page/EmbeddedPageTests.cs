@@ -132,6 +132,17 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
         await Wait.UntilAsync(() => ran.Count == 2, "both partitions have run", within: TimeSpan.FromSeconds(90));
     }
 
+    [Fact]
+    public async Task A_member_is_shown_without_the_version_and_store_latency_that_only_a_standalone_page_queries()
+    {
+        var one = await _replicas.StartLeaderAsync("one");
+
+        var page = await PageAsync(one, "data-label=\"Heartbeat\"", $">{one.Root.Authority}</a>");
+
+        Assert.DoesNotContain("version unknown", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("store latency", page, StringComparison.Ordinal);
+    }
+
     private static string Button(string command, string job) => $"name=\"{command}\" value=\"{job}\"";
 
     private async Task<string> PageAsync(Replica replica, params string[] expected)

@@ -38,9 +38,7 @@ internal sealed class WorkerDetailsPoller(
     /// </summary>
     public WorkerDetailsResult Get(Member member)
     {
-        // The nodes of an application that embeds the election page do not serve the worker endpoints that report these
-        // details.
-        if (settings.LocalCandidate is not null)
+        if (!settings.QueriesNodes)
             return new(null, null);
         _viewers.RecordView();
         if (NodeClient.QueryUrl(member.Address, settings) is not { } baseUrl)
