@@ -9,6 +9,9 @@ namespace AspireElection.Workers.Jobs;
 /// Raises an alert if the election had no leader for longer than one lease duration. The leader that ends the gap
 /// reports it once, when it next runs this job.
 /// </summary>
+/// <remarks>
+/// <see cref="Leadership.LeaderlessBefore"/> is a lower bound, so a gap can be longer than reported, or raise no alert.
+/// </remarks>
 internal sealed partial class Alerts(
     LeaderlessGaps gaps, ILeaderElection election, IOptionsMonitor<ElectionOptions> options, ILogger<Alerts> logger)
     : ILeaderJob
@@ -37,6 +40,8 @@ internal sealed partial class Alerts(
     }
 
     [LoggerMessage(
-        101, LogLevel.Warning, "Election '{Election}': there was no leader for {Seconds:0.0} s before term {Term}")]
+        101,
+        LogLevel.Warning,
+        "Election '{Election}': there was no leader for at least {Seconds:0.0} s before term {Term}")]
     private static partial void LogLeaderless(ILogger logger, string election, double seconds, long term);
 }

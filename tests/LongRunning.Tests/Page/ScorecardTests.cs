@@ -37,6 +37,7 @@ public sealed class ScorecardTests : PageTestBase
             "the card is complete",
             () => card,
             TimeSpan.FromMinutes(3));
+        Assert.Contains("| Fault | Leaderless time (upper bound) |", card, StringComparison.Ordinal);
         foreach (var fault in new[] { "Resign", "Pause renewals, 5 s", "Disconnect from store, 5 s", "Kill process" })
             Assert.True(
                 Regex.IsMatch(

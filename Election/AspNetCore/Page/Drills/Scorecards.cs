@@ -68,7 +68,7 @@ internal sealed class Scorecards(
         return $"""
             **{name}**: failover tests on {store}, {at}, {nodeCount}, lease duration {leaseDuration}
 
-            | Fault | Leaderless time | Two leaders | Result |
+            | Fault | Leaderless time (upper bound) | Two leaders | Result |
             |---|---:|---|---|
             {string.Concat(rows)}{(card.IsComplete ? "" : "\nThe tests are still running.\n")}
             """;
@@ -168,6 +168,7 @@ internal sealed class Scorecards(
 internal sealed record Scorecard(DateTimeOffset At, IReadOnlyList<ScoreRow> Rows, bool IsComplete);
 
 /// <summary>
-/// The result of one failover test: the leaderless time, whether two leaders overlapped, and the outcome.
+/// The result of one failover test: an upper bound of the leaderless time, which comes from polling, whether two
+/// leaders overlapped, and the outcome.
 /// </summary>
 internal sealed record ScoreRow(string Fault, string Gap, string Overlap, string Outcome);
