@@ -55,12 +55,13 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     public DateTimeOffset Since { get; }
 
     /// <summary>
-    /// Gets a lower bound of how long the election had no leader before this term, or null if it is unknown.
+    /// Gets a lower bound of how long the election had no leader before this term, as observed by this node, or null if
+    /// it is unknown.
     /// </summary>
     /// <remarks>
     /// If this node did not observe the end of the previous term, the time counts from the end of that leader's trust
-    /// window, although it may have stopped working earlier. The value can be too high if this node has missed the
-    /// last renewals, such as while it was cut off from the store.
+    /// window, although it may have stopped working earlier. If this node has missed the last renewals, such as while
+    /// it was cut off from the store, the value is only an estimate.
     /// </remarks>
     public TimeSpan? LeaderlessBefore { get; internal init; }
 

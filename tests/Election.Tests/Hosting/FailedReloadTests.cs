@@ -125,6 +125,18 @@ public sealed class FailedReloadTests : SimulatedHostTests, IDisposable
         });
 
     [Fact]
+    public void An_invalid_file_is_logged_even_if_the_applications_handler_throws() => Run(async () =>
+    {
+        _source.OnLoadException = context => throw context.Exception;
+        await using var replica = await StartAsync();
+
+        _folder.Save(Json, MissingComma);
+        await World.DelayAsync(Minute);
+
+        Assert.Single(ErrorsOf(replica));
+    });
+
+    [Fact]
     public void A_disposed_host_logs_nothing_and_leaves_only_the_applications_handler() => Run(async () =>
     {
         Action<FileLoadExceptionContext> own = _ => { };
@@ -146,18 +158,20 @@ public sealed class FailedReloadTests : SimulatedHostTests, IDisposable
         _source.OnLoadException = _ => hasFailedAgain.Set();
         var replica = await StartAsync();
         var change = new Thread(() => _folder.ReportChange(Json)) { IsBackground = true };
+        var hasOverlapped = false;
         _source.OnNextBuild = () =>
         {
             // The new provider is the first to be notified, and disposing it waits until its handlers have returned.
             hasFailedAgain.Reset();
             change.Start();
-            hasFailedAgain.Wait(Minute);
+            hasOverlapped = hasFailedAgain.Wait(Minute);
         };
 
         _folder.Save(Json, MissingComma);
 
         await replica.UntilLoggedAsync($"{Json}: Could not parse");
         await Poll.UntilAsync(() => !change.IsAlive, "the change has been handled");
+        Assert.True(hasOverlapped);
         await replica.DisposeAsync();
     }
 

@@ -25,8 +25,9 @@ internal sealed class FailedReloadListener : IDisposable
         _clock = clock;
         _report = report;
         _files = [.. SettingsFiles.Of(configuration).Select(file => file.Source)];
+        // This handler comes first, because the application's may throw.
         foreach (var file in _files)
-            file.OnLoadException += OnFailure;
+            file.OnLoadException = OnFailure + file.OnLoadException;
     }
 
     public void Dispose()
