@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using AspireElection.Jobs;
 using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Postgres;
@@ -40,9 +41,13 @@ public sealed class DamagedTextTests
     [InlineData($"rediss://shop:{Secret}@cache:6380/2")]
     [InlineData($"redis://:{Secret}@[::1]")]
     [InlineData($"cache:6379,[::1]:6380,!/run/redis.sock,password={Secret},ssl=true,connectTimeout=200,version=7.0")]
-    public void A_Redis_connection_string_is_parsed_or_rejected(string valid) =>
+    public void A_Redis_connection_string_is_parsed_or_rejected(string valid)
+    {
+        Assert.SkipUnless(Socket.OSSupportsUnixDomainSockets, "The client parses text after '!' as a Unix socket.");
+
         AssertParsesOrThrows<StoreUnavailableException>(
             valid, text => new RedisConnectionString(text, "the setting").CreateOptions());
+    }
 
     [Theory]
     [InlineData($"https://shop:{Secret}@etcd-0:2379,https://[::1]")]

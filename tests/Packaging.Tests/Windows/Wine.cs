@@ -74,6 +74,8 @@ public sealed class Wine : IAsyncDisposable
         info.Environment["DOTNET_GCgen0size"] = "40000000";
         info.Environment["DOTNET_GCLOHThreshold"] = "3F0000";
         info.Environment["DOTNET_gcConcurrent"] = "0";
+        // The runtime limits the budget to half of a segment, which would be 128 MB by default.
+        info.Environment["DOTNET_GCSegmentSize"] = "80000000";
         foreach (var (name, value) in variables)
             info.Environment[name] = value;
         return new WindowsProcess(info);
