@@ -25,6 +25,7 @@ internal static class Releases
         new("748776c", Defines: []),
         new("629626d", Defines: []),
         new("5443e47", Defines: []),
+        new("a7af668", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
