@@ -51,7 +51,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
 
     public async Task<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
-        var waiter = new LeaseWaiter(candidacy);
+        var waiter = new WaitingCandidate(candidacy);
         Post(() => _queues.Join(waiter));
         using var closed = _closing.Token.UnsafeRegister(_ => waiter.TrySetCanceled(cancellationToken), null);
         using var cancelled = cancellationToken.UnsafeRegister(Leave, null);

@@ -2,13 +2,6 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A candidate that is waiting to be granted a lease.</summary>
-internal sealed class LeaseWaiter(Candidacy candidacy)
-    : TaskCompletionSource<Grant>(TaskCreationOptions.RunContinuationsAsynchronously)
-{
-    public Candidacy Candidacy => candidacy;
-}
-
 /// <summary>
 /// The candidates of this process that are waiting for one lease, and the time at which the first of them may retry.
 /// </summary>
@@ -35,7 +28,7 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
     public string Election => election;
 
     /// <summary>The waiting candidates, highest rank first.</summary>
-    public List<LeaseWaiter> Waiters { get; } = [];
+    public List<WaitingCandidate> Waiters { get; } = [];
 
     public Candidacy First => Waiters[0].Candidacy;
 

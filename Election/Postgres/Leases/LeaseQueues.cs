@@ -37,7 +37,7 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
         return [.. _due.Where(d => d.Value <= now).Take(maxCount).Select(d => d.Key)];
     }
 
-    public void Join(LeaseWaiter waiter)
+    public void Join(WaitingCandidate waiter)
     {
         var candidacy = waiter.Candidacy;
         _interrupted.ApplyTo(candidacy);
@@ -54,7 +54,7 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
             Schedule(queue, 0);
     }
 
-    public void Leave(LeaseWaiter waiter)
+    public void Leave(WaitingCandidate waiter)
     {
         if (!_all.TryGetValue(waiter.Candidacy.Election, out var queue) || !queue.Waiters.Remove(waiter))
             return;
