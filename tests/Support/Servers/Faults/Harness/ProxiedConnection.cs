@@ -57,6 +57,19 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         Stop();
     }
 
+    /// <summary>Sends a TCP FIN to the server. The end of that stream is then forwarded to the node.</summary>
+    public void CloseGracefully()
+    {
+        try
+        {
+            _server.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+        {
+            // The connection is already closed.
+        }
+    }
+
     public void CloseServerSide()
     {
         _nodeIsHalfOpen = true;

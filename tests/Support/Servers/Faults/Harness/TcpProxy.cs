@@ -107,7 +107,7 @@ internal class TcpProxy : IAsyncDisposable
             connection.CloseNodeSide();
     }
 
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         _listener.Stop();

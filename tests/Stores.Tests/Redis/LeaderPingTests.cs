@@ -1,0 +1,174 @@
+using AspireElection.Stores.Redis;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
+using Microsoft.Extensions.Logging;
+using StackExchange.Redis;
+
+namespace AspireElection.Tests.Redis;
+
+/// <summary>Tests the pings that keep a proxy from closing the leader's dedicated connection.</summary>
+public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
+{
+    private readonly TestIssuer _issuer = new();
+
+    public enum Closer
+    {
+        Server,
+        ProxyReset,
+        Leader,
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        _issuer.Dispose();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_term_with_failover_on_disconnect_outlasts_the_idle_timeout_of_a_proxy(bool usesTls)
+    {
+        var redis = await StartServerAsync(usesTls);
+        await using var proxy = new IdleTimeoutProxy(redis.Port, TimeSpan.FromSeconds(30));
+        await using var client = await ConnectThroughAsync(proxy, redis);
+        await using var store = new RedisStore(client);
+        var log = new CapturingLogger(LogLevel.Warning);
+        var options = new ElectionOptions { NodeId = "node-1", FailoverOnDisconnect = true };
+        await using var node = new Candidate(Election, store, options, log);
+        var leadership = await node.UntilLeadingAsync().WaitAsync(WaitTimeout);
+        await UntilSubscribedAsync(redis, leadership.Term);
+
+        // A single ping would be enough for the first timeout.
+        await proxy.WaitForTimeoutAsync();
+        await proxy.WaitForTimeoutAsync();
+
+        Assert.Null(leadership.EndedBecause);
+        Assert.Equal(1, await CountSubscribersAsync(redis, leadership.Term));
+        Assert.Empty(log.Lines);
+    }
+
+    [Theory]
+    [InlineData(Closer.Server, false)]
+    [InlineData(Closer.Server, true)]
+    [InlineData(Closer.ProxyReset, false)]
+    [InlineData(Closer.ProxyReset, true)]
+    [InlineData(Closer.Leader, false)]
+    [InlineData(Closer.Leader, true)]
+    public async Task A_ping_that_races_a_close_neither_throws_nor_keeps_the_term_alive(Closer closer, bool usesTls)
+    {
+        var redis = await StartServerAsync(usesTls);
+        await using var proxy = new TcpProxy(redis.Port);
+        for (var round = 0; round < 10; round++)
+        {
+            await using var client = await ConnectThroughAsync(proxy, redis);
+            var clock = new PingClock();
+            await using var store = new RedisStore(client, clock);
+            var candidacy = new Candidacy($"{Election}-{round}", new CandidateId("node-1", "1"), LongLease)
+            {
+                FailoverOnDisconnect = true,
+            };
+            var term = (await Acquire(store, candidacy)).Term;
+            await Until(() => clock.Ping is not null, "the leader has scheduled its pings");
+            var pings = Task.Factory.StartNew(clock.PingUntilStopped, TaskCreationOptions.LongRunning);
+            await redis.Admin.UntilResponseContainsAsync("cmd=ping", "CLIENT", "LIST");
+
+            await CloseAsync(store, term);
+
+            await pings.WaitAsync(WaitTimeout);
+            await Until(async () => await CountSubscribersAsync(redis, term) == 0, "the server has no subscriber");
+            await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Lost, "the term has ended");
+            // A timer's callback can still run after the timer and the connection were disposed.
+            clock.Ping!();
+        }
+
+        async Task CloseAsync(RedisStore store, Term term)
+        {
+            switch (closer)
+            {
+                case Closer.Server:
+                    await redis.Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "pubsub");
+                    break;
+                case Closer.ProxyReset:
+                    proxy.Cut();
+                    break;
+                default:
+                    await store.ReleaseAsync(term, TestCancellation);
+                    break;
+            }
+        }
+    }
+
+    private static async Task<ConnectionMultiplexer> ConnectThroughAsync(TcpProxy proxy, TestedServer redis)
+    {
+        // By default, the client pings its own connections only once a minute.
+        var options = ConfigurationOptions.Parse(
+            $"127.0.0.1:{proxy.Port},ssl={redis.UsesTls},password={redis.Password},keepAlive=5");
+        options.CertificateValidation += (_, certificate, _, _) => certificate?.Subject == "CN=localhost";
+        return await ConnectionMultiplexer.ConnectAsync(options);
+    }
+
+    private static Task UntilSubscribedAsync(TestedServer redis, Term term) =>
+        Until(async () => await CountSubscribersAsync(redis, term) == 1, "the leader subscribes");
+
+    private static Task<long> CountSubscribersAsync(TestedServer redis, Term term)
+    {
+        var channel = RedisKeys.LeaderChannel($"election:0:{term.Election}:", term.Token);
+        return redis.Admin.Multiplexer.GetServers()[0].SubscriptionSubscriberCountAsync(RedisChannel.Literal(channel));
+    }
+
+    private async Task<TestedServer> StartServerAsync(bool usesTls)
+    {
+        var tlsPort = FreePorts.Next();
+        var redis = DisposeAfterTest(RedisServer.CreateWithTls(tlsPort, _issuer.Issue()));
+        await redis.StartAsync();
+        var admin = await ConnectAsync(redis.AdminConnectionString);
+        return new(usesTls ? tlsPort : redis.Port, usesTls, redis.Password, admin.GetDatabase());
+    }
+
+    private sealed record TestedServer(int Port, bool UsesTls, string Password, IDatabase Admin);
+
+    /// <summary>The real clock, except that the test fires the store's only periodic timer.</summary>
+    private sealed class PingClock : TimeProvider, ITimer
+    {
+        private volatile Action? _ping;
+        private volatile bool _isStopped;
+
+        public Action? Ping => _ping;
+
+        public override long TimestampFrequency => Clock.TimestampFrequency;
+
+        public override long GetTimestamp() => Clock.GetTimestamp();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (period == Timeout.InfiniteTimeSpan)
+                return Clock.CreateTimer(callback, state, dueTime, period);
+
+            _ping = () => callback(state);
+            return this;
+        }
+
+        /// <summary>Pings without a pause until the store disposes its timer, and while it disposes the rest.</summary>
+        public void PingUntilStopped()
+        {
+            var startedAt = GetTimestamp();
+            while (!_isStopped)
+            {
+                Assert.True(GetElapsedTime(startedAt) < WaitTimeout, "The leader has not noticed the close.");
+                Ping!();
+                Thread.Yield();
+            }
+
+            for (var late = 0; late < 100; late++)
+                Ping!();
+        }
+
+        public bool Change(TimeSpan dueTime, TimeSpan period) => throw new NotSupportedException();
+
+        public void Dispose() => _isStopped = true;
+
+        public ValueTask DisposeAsync() => throw new NotSupportedException();
+    }
+}
