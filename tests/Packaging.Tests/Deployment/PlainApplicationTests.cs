@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using AspireElection.Tests.Packages;
 using AspireElection.Tests.Servers;
 using AspireElection.Tests.Workers;
 
@@ -22,7 +23,7 @@ public sealed class PlainApplicationTests : IDisposable
         RemovePlumbing("AppHost", "AppHost.cs");
         RemovePlumbing("Workers", "Program.cs");
         RemovePlumbing("Dashboard", "Program.cs");
-        await Command.SucceedAsync("dotnet", ["build", $"{_copy.Path}/AppHost", "-v", "q"]);
+        await BuildWithoutInternalsAsync();
 
         var manifest = $"{_copy.Path}/manifest.json";
         await Command.SucceedAsync(
@@ -33,6 +34,16 @@ public sealed class PlainApplicationTests : IDisposable
         Assert.NotNull(variables["ConnectionStrings__postgres"]);
         await RunAsync("redis");
         await RunAsync("postgres", "ELECTION_STORE=postgres");
+    }
+
+    /// <summary>Compiles the library as for a package. MinVer is skipped, because the copy has no Git history.</summary>
+    private async Task BuildWithoutInternalsAsync()
+    {
+        await Command.SucceedAsync(
+            "dotnet", ["build", $"{_copy.Path}/AppHost", "-p:_IsPacking=true", "-p:MinVerSkip=true", "-v", "q"]);
+
+        using var core = File.OpenRead($"{_copy.Path}/artifacts/bin/Core/debug/AspireElection.Core.dll");
+        Assert.DoesNotContain("Workers", FriendAssemblies.Read(core));
     }
 
     private async Task RunAsync(string store, params string[] settings)
