@@ -47,6 +47,9 @@ public sealed class RedisLogTests(PostgresServer postgres) : IClassFixture<Postg
 
         await using var worker = new WorkerProcess(
             $"--store {store} --node-id n1 --lock-name password-{store}",
+            // The console has separate levels. Without them, it shows what an exporter would receive.
+            "Logging__Console__LogLevel__Default=",
+            "Logging__Console__LogLevel__StackExchange.Redis=",
             $"ConnectionStrings__redis=127.0.0.1:{redis.Port},password={Mistyped}",
             $"ConnectionStrings__postgres={postgres.ConnectionString}");
 
@@ -56,6 +59,7 @@ public sealed class RedisLogTests(PostgresServer postgres) : IClassFixture<Postg
             () => string.Join('\n', worker.Errors),
             Timeout);
         Assert.DoesNotContain(worker.Errors, line => line.Contains(Mistyped, StringComparison.Ordinal));
+        Assert.DoesNotContain(worker.Errors, line => line.Contains(": StackExchange.Redis.", StringComparison.Ordinal));
     }
 
     /// <summary>Receives what an exporter would, because the console's levels do not apply to it.</summary>
