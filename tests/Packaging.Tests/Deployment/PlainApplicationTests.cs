@@ -36,7 +36,7 @@ public sealed class PlainApplicationTests : IDisposable
         await RunAsync("postgres", "ELECTION_STORE=postgres");
     }
 
-    /// <summary>Compiles the library as for a package. MinVer is skipped, because the copy has no Git history.</summary>
+    /// <summary>Compiles the library as for a package. MinVer would need the Git history.</summary>
     private async Task BuildWithoutInternalsAsync()
     {
         await Command.SucceedAsync(
