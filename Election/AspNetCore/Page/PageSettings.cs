@@ -28,6 +28,9 @@ internal sealed class PageSettings
     /// </summary>
     public Func<string, Candidate>? LocalCandidate { get; init; }
 
+    /// <summary>Whether an application serves the page. It then injects no faults, and offers only commands.</summary>
+    public bool IsEmbedded => LocalCandidate is not null;
+
     /// <summary>The authorization policy that a user must satisfy to control <see cref="LocalCandidate"/>.</summary>
     public string? Policy { get; init; }
 
@@ -35,13 +38,13 @@ internal sealed class PageSettings
     /// Whether the page queries nodes for their version and store latency. The nodes of an application that embeds the
     /// page do not serve the endpoint that reports them.
     /// </summary>
-    public bool QueriesNodes => LocalCandidate is null;
+    public bool QueriesNodes => !IsEmbedded;
 
     /// <summary>Whether the election page has a failover test section and its endpoints.</summary>
-    public bool HasDrills => LocalCandidate is null ? !IsPublic : Policy is not null;
+    public bool HasDrills => IsEmbedded ? Policy is not null : !IsPublic;
 
     /// <summary>The failover tests that the election page offers.</summary>
-    public IReadOnlyList<DrillKind> Drills => LocalCandidate is null ? DrillKind.Faults : [DrillKind.Resign];
+    public IReadOnlyList<DrillKind> Drills => IsEmbedded ? [DrillKind.Resign] : DrillKind.Faults;
 
     /// <summary>The timeout for each HTTP request of a failover test or a job command.</summary>
     public TimeSpan DrillTimeout { get; init; } = DefaultDrillTimeout;

@@ -13,7 +13,7 @@ public sealed class AbandonedMigrationTests
 
         Assert.Equal(
             "The migrations of e did not finish on new, which is no longer running, or cannot reach the store. " +
-            "If its rollout was undone, run the migrations again to clear this warning.",
+            "If its rollout was undone, run the migrations again to clear this message.",
             hint);
     }
 

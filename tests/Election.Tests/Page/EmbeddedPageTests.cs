@@ -143,6 +143,36 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
         Assert.DoesNotContain("store latency", page, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_admin_sees_commands_and_no_word_of_failover_tests_even_after_a_resignation()
+    {
+        var one = await _replicas.StartLeaderAsync("one");
+        await _replicas.SignInAsync(one);
+        var page = await PageAsync(
+            one, "one has led", "<h2 id=\"run-a-drill-name\">Commands</h2>", "aria-label=\"Commands for shop\"");
+
+        await _replicas.PostAsync(one, "drills", Form(page, "drill", "resign"), SameOrigin);
+
+        page = await PageAsync(one, "Last command:</b> Resign on one", ">Command results");
+        Assert.DoesNotContain("failover test", page, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("not a member of any election", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_without_admin_access_reads_no_word_of_failover_tests_in_the_notice_or_a_refusal()
+    {
+        var one = await _replicas.StartLeaderAsync("one");
+        await _replicas.SignInAsync(one);
+        var form = Form(await PageAsync(one, Button("pause-job", "report")), "pause-job", "report");
+        await _replicas.SignInAsync(one, "customer");
+
+        var page = await PageAsync(one, ">Commands</h2>", "read-only for you. To give commands, sign in");
+        var refusal = await _replicas.PostAsync(one, "drills", form, SameOrigin);
+
+        Assert.DoesNotContain("failover test", page, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("<h1>Commands require admin access", refusal.Text, StringComparison.Ordinal);
+    }
+
     private static string Button(string command, string job) => $"name=\"{command}\" value=\"{job}\"";
 
     private async Task<string> PageAsync(Replica replica, params string[] expected)

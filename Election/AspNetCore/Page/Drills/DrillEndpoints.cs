@@ -90,7 +90,7 @@ internal static class DrillEndpoints
                     nameof(AdminLinkPage.Address),
                     $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}" +
                     $"?token={session.CreateLinkToken()}"))
-            : await RejectAsync(page, AccessDenied, StatusCodes.Status403Forbidden);
+            : await RejectAsync(page, AccessDenied(page), StatusCodes.Status403Forbidden);
     }
 
     private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page)
@@ -99,7 +99,7 @@ internal static class DrillEndpoints
         if (!await page.Get<AdminSession>().IsAuthorizedAsync(http, form[DrillSubmission.KeyField]))
         {
             var isForged = page.Get<PageSettings>().Policy is not null && RequestOrigin.IsCrossOrigin(http.Request);
-            return await RejectAsync(page, isForged ? CrossOrigin : AccessDenied, StatusCodes.Status403Forbidden);
+            return await RejectAsync(page, isForged ? CrossOrigin : AccessDenied(page), StatusCodes.Status403Forbidden);
         }
 
         var range = RangeOf(form[DrillSubmission.RangeField]);
@@ -115,7 +115,7 @@ internal static class DrillEndpoints
             : null;
         if (!submission.IsDuplicate(page.Get<FormNonces>()))
         {
-            if (page.Get<PageSettings>().LocalCandidate is not null)
+            if (page.Get<PageSettings>().IsEmbedded)
                 return await RunEmbeddedAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
             if (!await StartAsync(submission, page))
                 return await RejectAsync(page, TooManyTests, StatusCodes.Status429TooManyRequests, returnUrl);
@@ -128,7 +128,7 @@ internal static class DrillEndpoints
     {
         var monitors = page.Get<ElectionMonitors>();
         var submission = DrillSubmission.Read(form, monitors.Snapshots);
-        if (submission is not null || page.Get<PageSettings>().LocalCandidate is null)
+        if (submission is not null || !page.Get<PageSettings>().IsEmbedded)
             return submission;
         // The replica that rendered the form may know of a job or member that this one has not read yet.
         await monitors.RefreshAsync(form[DrillSubmission.ElectionField]);
@@ -168,7 +168,7 @@ internal static class DrillEndpoints
     {
         var started = await page.Get<DrillRunner>().RunAsync(submission);
         if (started is null)
-            return new(StatusCodes.Status429TooManyRequests, TooManyTests);
+            return new(StatusCodes.Status429TooManyRequests, TooManyCommands);
 
         // The runner returns the test as it started, and records a refusal only in the list.
         var current = page.Get<DrillList>().All.FirstOrDefault(d => d.Number == started.Number);
@@ -199,9 +199,13 @@ internal static class DrillEndpoints
 
     private static TimelineRange RangeOf(string? name) => TimelineRange.Find(name) ?? TimelineRange.Default;
 
-    private const string AccessDenied = "Commands and failover tests require admin access to the election page.";
+    private static string AccessDenied(ElectionPage page) => page.Get<PageSettings>().IsEmbedded
+        ? "Commands require admin access to the election page."
+        : "Commands and failover tests require admin access to the election page.";
 
     private const string TooManyTests = "Too many commands and failover tests are running. Wait for them to finish.";
+
+    private const string TooManyCommands = "Too many commands are running. Wait for them to finish.";
 
     private const string CrossOrigin =
         "The form was not sent from this page's origin. If a proxy replaces the Host header, it must set " +

@@ -6,6 +6,9 @@ namespace AspireElection.Dashboard.Drills;
 /// <summary>Formats a failover test and its result for display.</summary>
 internal static class DrillText
 {
+    /// <summary>Names the section that has the forms.</summary>
+    public static string Heading(PageSettings settings) => settings.IsEmbedded ? "Commands" : "Failover tests";
+
     public static string Title(DrillRun drill) => drill switch
     {
         { Duration: { } length } => $"{drill.Kind.Title}, {length.TotalSeconds:0} s",
@@ -14,8 +17,11 @@ internal static class DrillText
     };
 
     /// <summary>Names what a list of results contains.</summary>
-    public static string Caption(IReadOnlyList<DrillRun> drills)
+    public static string Caption(IReadOnlyList<DrillRun> drills, PageSettings settings)
     {
+        if (settings.IsEmbedded)
+            return "Command results";
+
         var commands = drills.Count(drill => drill.Kind.JobCommand is not null);
         if (commands == 0)
             return "Failover test results";

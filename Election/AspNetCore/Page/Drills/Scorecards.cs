@@ -34,7 +34,7 @@ internal sealed class Scorecards(
     /// Whether the election page can run all failover tests for a scorecard. A page that is embedded in an application
     /// cannot, because it controls only its own node.
     /// </summary>
-    public bool IsEnabled => settings.LocalCandidate is null;
+    public bool IsEnabled => !settings.IsEmbedded;
 
     /// <summary>Returns the latest failover test scorecard of an election, or null if none has been started.</summary>
     public Scorecard? Find(string election) => _cards.GetValueOrDefault(election);

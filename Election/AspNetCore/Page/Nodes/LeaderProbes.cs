@@ -16,7 +16,7 @@ internal sealed class LeaderProbes(
     {
         // The nodes of an application that embeds the election page do not serve the worker endpoints that a probe
         // calls.
-        if (settings.LocalCandidate is not null)
+        if (settings.IsEmbedded)
             return;
         try
         {
