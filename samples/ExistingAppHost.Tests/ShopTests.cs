@@ -13,8 +13,8 @@ public sealed class ShopTests
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.ExistingAppHost>(token);
         await using var app = await builder.BuildAsync(token);
         await app.StartAsync(token);
-        await app.ResourceNotifications.WaitForResourceHealthyAsync("api", token);
 
+        // Each of these calls waits for at most five minutes. Its exception then names a failing migration's error.
         var leader = await app.WaitForLeaderAsync("shop", token);
         var successor = await app.ResignLeaderAsync("shop", token);
         var run = await app.RunJobAsync("shop", "cleanup", token);

@@ -164,8 +164,9 @@ internal sealed partial class ElectionRows(
         if (election.FindRivals() is not var (one, other))
             return null;
         var warning = $"The projects '{one}' and '{other}' share the election '{election.Name}' and its store, so " +
-            "only the leader's work runs. Use one election name per project, or set Observer in a project without " +
-            "work or migrations.";
+            "only the leader's work runs. That is right if both have the same work, which separate elections would " +
+            "run twice. Otherwise, use one election name per project, or set Observer in a project without work or " +
+            "migrations. The AppHost does not compare the work; a replica logs event 78 if no node runs its work.";
         if (!Interlocked.Exchange(ref _hasWarned, true))
         {
             Log(logger, LogLevel.Warning, warning);

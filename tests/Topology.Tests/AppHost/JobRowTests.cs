@@ -137,7 +137,9 @@ public sealed class JobRowTests : IAsyncDisposable
 
         var row = await app.ResourceNotifications.WaitForResourceAsync(
             "shop", e => isObserver || e.Snapshot.HealthReports.Length > 0, timeout.Token);
-        Assert.Equal(!isObserver, row.Snapshot.HealthReports.Any(r => r.Description!.Contains("'plain' and 'second'")));
+        var warnings = row.Snapshot.HealthReports.Select(report => report.Description!).ToList();
+        Assert.Equal(!isObserver, warnings.Exists(warning => warning.Contains("'plain' and 'second'")));
+        Assert.Equal(!isObserver, warnings.Exists(warning => warning.Contains("right if both have the same work")));
     }
 
     [Fact]
