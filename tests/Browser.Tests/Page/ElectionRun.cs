@@ -141,9 +141,9 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
 
 /// <summary>
 /// Runs the workers on Redis. The lease duration is longer on a busy machine, where a stall would outlast a short lease
-/// and replace the leader during a test.
+/// and replace the leader during a test. The pictures in the docs also need that default.
 /// </summary>
-public sealed class RedisRun() : ElectionRun("redis", TimingBounds.Enforced ? "2s" : "10s");
+public sealed class RedisRun() : ElectionRun("redis", TimingBounds.Enforced && !Screenshot.IsRequested ? "2s" : "10s");
 
 /// <summary>
 /// Runs the workers on Redis with a short lease duration, for tests that wait for the lease to expire.
