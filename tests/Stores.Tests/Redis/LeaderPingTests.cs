@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using AspireElection.Stores.Redis;
 using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Faults.Harness;
@@ -35,7 +36,7 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
         await using var client = await ConnectThroughAsync(proxy, redis);
         await using var store = new RedisStore(client);
         var log = new CapturingLogger(LogLevel.Warning);
-        var options = new ElectionOptions { NodeId = "node-1", FailoverOnDisconnect = true };
+        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = LongLease, FailoverOnDisconnect = true };
         await using var node = new Candidate(Election, store, options, log);
         var leadership = await node.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await UntilSubscribedAsync(redis, leadership.Term);
@@ -72,7 +73,7 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
             var term = (await Acquire(store, candidacy)).Term;
             await Until(() => clock.Ping is not null, "the leader has scheduled its pings");
             var pings = Task.Factory.StartNew(clock.PingUntilStopped, TaskCreationOptions.LongRunning);
-            await redis.Admin.UntilResponseContainsAsync("cmd=ping", "CLIENT", "LIST");
+            await UntilPingedAsync(redis);
 
             await CloseAsync(store, term);
 
@@ -111,6 +112,12 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
 
     private static Task UntilSubscribedAsync(TestedServer redis, Term term) =>
         Until(async () => await CountSubscribersAsync(redis, term) == 1, "the leader subscribes");
+
+    /// <summary>The leader's dedicated connection is the only subscriber without a client name.</summary>
+    private static Task UntilPingedAsync(TestedServer redis) => Until(
+        async () =>
+            Regex.IsMatch(await redis.Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), " name= .* cmd=ping "),
+        "the server has received a ping from the leader");
 
     private static Task<long> CountSubscribersAsync(TestedServer redis, Term term)
     {
