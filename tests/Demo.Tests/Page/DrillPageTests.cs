@@ -127,6 +127,14 @@ public sealed class DrillPageTests : PageTestBase
     }
 
     [Fact]
+    public async Task The_footer_of_a_standalone_page_says_that_it_is_no_member()
+    {
+        var dashboard = await AdminDashboardAsync();
+
+        Assert.Contains("is not a member of any election.", await dashboard.PageAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Failover_test_forms_of_all_elections_but_the_first_are_collapsed()
     {
         var dashboard = await DashboardAsync(

@@ -13,11 +13,11 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
 {
     private readonly TestIssuer _issuer = new();
 
-    public enum Closer
+    public enum CloseCause
     {
-        Server,
+        ServerKill,
         ProxyReset,
-        Leader,
+        Release,
     }
 
     public override async ValueTask DisposeAsync()
@@ -51,28 +51,28 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
     }
 
     [Theory]
-    [InlineData(Closer.Server, false)]
-    [InlineData(Closer.Server, true)]
-    [InlineData(Closer.ProxyReset, false)]
-    [InlineData(Closer.ProxyReset, true)]
-    [InlineData(Closer.Leader, false)]
-    [InlineData(Closer.Leader, true)]
-    public async Task A_ping_that_races_a_close_neither_throws_nor_keeps_the_term_alive(Closer closer, bool usesTls)
+    [InlineData(CloseCause.ServerKill, false)]
+    [InlineData(CloseCause.ServerKill, true)]
+    [InlineData(CloseCause.ProxyReset, false)]
+    [InlineData(CloseCause.ProxyReset, true)]
+    [InlineData(CloseCause.Release, false)]
+    [InlineData(CloseCause.Release, true)]
+    public async Task A_ping_that_races_a_close_neither_throws_nor_keeps_the_term(CloseCause cause, bool usesTls)
     {
         var redis = await StartServerAsync(usesTls);
         await using var proxy = new TcpProxy(redis.Port);
         for (var round = 0; round < 10; round++)
         {
             await using var client = await ConnectThroughAsync(proxy, redis);
-            var clock = new PingClock();
+            var clock = new ManualPingClock();
             await using var store = new RedisStore(client, clock);
             var candidacy = new Candidacy($"{Election}-{round}", new CandidateId("node-1", "1"), LongLease)
             {
                 FailoverOnDisconnect = true,
             };
             var term = (await Acquire(store, candidacy)).Term;
-            await Until(() => clock.Ping is not null, "the leader has scheduled its pings");
-            var pings = Task.Factory.StartNew(clock.PingUntilStopped, TaskCreationOptions.LongRunning);
+            await Until(() => clock.HasTimer, "the leader has scheduled its pings");
+            var pings = Task.Factory.StartNew(() => PingThroughClose(clock), TaskCreationOptions.LongRunning);
             await UntilPingedAsync(redis);
 
             await CloseAsync(store, term);
@@ -81,17 +81,17 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
             await Until(async () => await CountSubscribersAsync(redis, term) == 0, "the server has no subscriber");
             await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Lost, "the term has ended");
             // A timer's callback can still run after the timer and the connection were disposed.
-            clock.Ping!();
+            clock.Ping();
         }
 
         async Task CloseAsync(RedisStore store, Term term)
         {
-            switch (closer)
+            switch (cause)
             {
-                case Closer.Server:
+                case CloseCause.ServerKill:
                     await redis.Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "pubsub");
                     break;
-                case Closer.ProxyReset:
+                case CloseCause.ProxyReset:
                     proxy.Cut();
                     break;
                 default:
@@ -99,6 +99,21 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
                     break;
             }
         }
+    }
+
+    /// <summary>Pings without a pause until the store disposes its timer, and while it disposes the rest.</summary>
+    private static void PingThroughClose(ManualPingClock clock)
+    {
+        var startedAt = Clock.GetTimestamp();
+        while (!clock.IsTimerDisposed)
+        {
+            Assert.True(Clock.GetElapsedTime(startedAt) < WaitTimeout, "The leader has not noticed the close.");
+            clock.Ping();
+            Thread.Yield();
+        }
+
+        for (var late = 0; late < 100; late++)
+            clock.Ping();
     }
 
     private static async Task<ConnectionMultiplexer> ConnectThroughAsync(TcpProxy proxy, TestedServer redis)
@@ -119,11 +134,8 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
             Regex.IsMatch(await redis.Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), " name= .* cmd=ping "),
         "the server has received a ping from the leader");
 
-    private static Task<long> CountSubscribersAsync(TestedServer redis, Term term)
-    {
-        var channel = RedisKeys.LeaderChannel($"election:0:{term.Election}:", term.Token);
-        return redis.Admin.Multiplexer.GetServers()[0].SubscriptionSubscriberCountAsync(RedisChannel.Literal(channel));
-    }
+    private static Task<long> CountSubscribersAsync(TestedServer redis, Term term) =>
+        redis.Admin.Multiplexer.GetServers()[0].CountLeaderSubscribersAsync(term.Election, term.Token);
 
     private async Task<TestedServer> StartServerAsync(bool usesTls)
     {
@@ -135,47 +147,4 @@ public sealed class LeaderPingTests(RedisServer server) : RedisTests(server)
     }
 
     private sealed record TestedServer(int Port, bool UsesTls, string Password, IDatabase Admin);
-
-    /// <summary>The real clock, except that the test fires the store's only periodic timer.</summary>
-    private sealed class PingClock : TimeProvider, ITimer
-    {
-        private volatile Action? _ping;
-        private volatile bool _isStopped;
-
-        public Action? Ping => _ping;
-
-        public override long TimestampFrequency => Clock.TimestampFrequency;
-
-        public override long GetTimestamp() => Clock.GetTimestamp();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            if (period == Timeout.InfiniteTimeSpan)
-                return Clock.CreateTimer(callback, state, dueTime, period);
-
-            _ping = () => callback(state);
-            return this;
-        }
-
-        /// <summary>Pings without a pause until the store disposes its timer, and while it disposes the rest.</summary>
-        public void PingUntilStopped()
-        {
-            var startedAt = GetTimestamp();
-            while (!_isStopped)
-            {
-                Assert.True(GetElapsedTime(startedAt) < WaitTimeout, "The leader has not noticed the close.");
-                Ping!();
-                Thread.Yield();
-            }
-
-            for (var late = 0; late < 100; late++)
-                Ping!();
-        }
-
-        public bool Change(TimeSpan dueTime, TimeSpan period) => throw new NotSupportedException();
-
-        public void Dispose() => _isStopped = true;
-
-        public ValueTask DisposeAsync() => throw new NotSupportedException();
-    }
 }

@@ -26,12 +26,18 @@ internal static class RedisInspection
     public static Task UntilClientBlockedAsync(this IRedisAsync server) =>
         server.UntilResponseContainsAsync("blocked_clients:1", "INFO", "clients");
 
+    /// <summary>Returns 1 while the dedicated connection of a term's leader is subscribed on this server.</summary>
+    public static Task<long> CountLeaderSubscribersAsync(this IServer server, string election, long token)
+    {
+        var channel = RedisKeys.LeaderChannel($"election:0:{election}:", token);
+        return server.SubscriptionSubscriberCountAsync(RedisChannel.Literal(channel));
+    }
+
     /// <summary>
     /// Waits until the leader has subscribed on its dedicated connection and the first waiter has seen that.
     /// </summary>
     public static async Task UntilSeenConnectedAsync(this IConnectionMultiplexer admin, string election, long token)
     {
-        var leaderChannel = RedisChannel.Literal(RedisKeys.LeaderChannel($"election:0:{election}:", token));
         IServer? leaderServer = null;
         await Wait.UntilAsync(
             async () => (leaderServer = await FindLeaderServerAsync()) is not null, "the leader subscribes");
@@ -42,7 +48,7 @@ internal static class RedisInspection
         {
             foreach (var server in admin.GetServers())
             {
-                if (await server.SubscriptionSubscriberCountAsync(leaderChannel) > 0)
+                if (await server.CountLeaderSubscribersAsync(election, token) > 0)
                     return server;
             }
 

@@ -1,5 +1,7 @@
+using AspireElection.Resources;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AspireElection.Tests.AppHost;
 
@@ -120,6 +122,23 @@ public sealed class JobRowTests : IAsyncDisposable
 
         File.Delete(FileOf("migrations"));
         await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);
+    }
+
+    [Fact]
+    public async Task A_wait_of_a_test_ends_after_five_minutes_with_the_error_of_a_failing_migration()
+    {
+        await StartAsync(_ => { }, "migrations");
+        await UntilUnhealthyAsync("plain", "is down");
+        var resources = app.Services.GetRequiredService<DistributedApplicationModel>().Resources;
+        var shop = ProjectElections.Of(resources).Single(election => election.Name == "shop");
+        var clock = new FakeTimeProvider();
+        var driver = new ElectionDriver(shop, app.ResourceNotifications, clock);
+        var wait = driver.WaitForLeaderAsync(afterTerm: long.MaxValue, timeout.Token);
+
+        clock.Advance(TimeSpan.FromMinutes(5) + TimeSpan.FromSeconds(1));
+
+        var error = await Assert.ThrowsAsync<TimeoutException>(() => wait.WaitAsync(timeout.Token));
+        Assert.Contains("The <b>migrations</b> server is down.", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
