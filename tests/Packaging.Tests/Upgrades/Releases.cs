@@ -27,6 +27,7 @@ internal static class Releases
         new("5443e47", Defines: []),
         new("a7af668", Defines: []),
         new("60b391d", Defines: []),
+        new("3572944", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
