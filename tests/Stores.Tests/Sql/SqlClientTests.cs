@@ -1,6 +1,5 @@
 using System.Data.Common;
 using AspireElection.Stores.Sql;
-using AspireElection.Tests.Servers;
 using Microsoft.Data.SqlClient;
 
 namespace AspireElection.Tests.Sql;

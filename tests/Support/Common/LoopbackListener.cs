@@ -6,7 +6,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace AspireElection.Tests.Servers;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// A stub in place of the server that a client expects. It runs one handler for each connection and then closes it.
