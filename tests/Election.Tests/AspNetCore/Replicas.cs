@@ -48,7 +48,8 @@ internal sealed class Replicas : IAsyncDisposable
     {
         var builder = WebApplication.CreateBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        // UseUrls stores the address in the configuration, which a test may replace.
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port: 0));
         builder.Configuration["AspireElection:shop:Jobs:archive:Enabled"] = "false";
         var election = builder.AddElection("shop", options =>
             {

@@ -116,6 +116,7 @@ public sealed class UseQuorumTests(ITestOutputHelper output) : IDisposable
             ["c"] = new("http://h:2"),
         };
         var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.AddElection("jobs").UseQuorum(Options("a", peers, folder.Path));
         await using var app = builder.Build();
         var error = await Assert.ThrowsAsync<ArgumentException>(() => app.StartAsync());
