@@ -99,20 +99,36 @@ public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
         await using var live =
             new LiveBoardReader(await dashboard.Http.GetStreamAsync("/live", timeout.Token), timeout.Token);
         await live.UntilAsync("4096 running");
-        await Relay.ReportAsync("n0", States(0).Select((state, index) => index == 2000 ? 'o' : state));
-        await live.UntilAsync("4095 running");
+        List<int> patchLengths = [];
+        // A subscriber that falls behind receives the whole board again, so not every change has to be a patch.
+        for (var stopped = 1; stopped <= 5; stopped++)
+        {
+            await Relay.ReportAsync("n0", WithStopped(States(0), stopped));
+            await live.UntilAsync($"{count - stopped} running");
+            if (!live.WasFull)
+                patchLengths.Add(live.Lengths[^1]);
+        }
 
         output.WriteLine($"page: {page.Length} characters; events: {string.Join(", ", live.Lengths)}");
         Assert.InRange(page.Length, 0, 50_000);
         Assert.InRange(page.Count(c => c == '<'), 0, 1000);
-        // A subscriber that falls behind receives the whole board again, so only a patch has a smaller bound.
-        Assert.True(live.Lengths[^1] < 3000 || live.WasFull, $"the patch has {live.Lengths[^1]} characters");
+        Assert.NotEmpty(patchLengths);
+        Assert.All(patchLengths, length => Assert.InRange(length, 1, 2999));
         var index = PartitionHash.IndexOf("customer-7", count);
         Assert.Equal(
             $"The key hashes to partition {index}: running on n{index % 4}\n",
             await dashboard.Http.GetStringAsync($"{Lookup}&key=customer-7"));
 
         static IEnumerable<char> States(int node) => Enumerable.Range(0, count).Select(i => i % 4 == node ? 'r' : '-');
+
+        static char[] WithStopped(IEnumerable<char> running, int stopped)
+        {
+            var states = running.ToArray();
+            for (var each = 0; each < stopped; each++)
+                states[2000 + (each * 4)] = 'o';
+
+            return states;
+        }
     }
 
     [Fact]

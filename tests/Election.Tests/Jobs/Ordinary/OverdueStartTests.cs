@@ -118,6 +118,60 @@ public sealed class OverdueStartTests
         Assert.True(term.IsTrusted);
     });
 
+    [Fact]
+    public void A_late_replica_regains_its_priority_when_it_awaits_a_second_job() => Deployment.Run(async cluster =>
+    {
+        var job = new Billing(cluster, JobSchedule.Manual);
+        var late = cluster.Build(WithMigrations(job));
+        await late.WaitForAsync();
+        await UntilLeadsAsync(late);
+        var term = late.Node.Leadership!;
+        await cluster.DelayAsync(60);
+
+        _ = late.Node.WaitForJobAsync("bill");
+        await cluster.StartAsync(WithMigrations(job));
+        await cluster.DelayAsync(120);
+
+        Assert.True(term.IsTrusted);
+    });
+
+    [Fact]
+    public void A_start_is_overdue_only_a_lease_duration_after_the_last_wait() => Deployment.Run(async cluster =>
+    {
+        var job = new Billing(cluster, Frequently);
+        var slow = cluster.Build(WithMigrations(job));
+        await slow.WaitForAsync();
+        await UntilLeadsAsync(slow);
+        var term = slow.Node.Leadership!;
+        var started = await cluster.StartAsync(WithMigrations(job));
+
+        for (var wait = 0; wait < 10; wait++)
+        {
+            await slow.WaitForAsync();
+            await cluster.DelayAsync(8);
+        }
+
+        Assert.True(term.IsTrusted);
+        await UntilLeadsAsync(started);
+    });
+
+    /// <summary>A loop that never yields would stop simulated time, so the bound is in real time.</summary>
+    [Fact]
+    public Task A_slow_starter_stops_without_spinning_while_its_job_ignores_the_cancellation() =>
+        Task.Run(() => Deployment.Run(async cluster =>
+        {
+            var slow = cluster.Build(election =>
+                election.AddLeaderJob("import", Hourly, (_, _) => cluster.DelayAsync(120, CancellationToken.None)));
+            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5), Poll.Clock);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(
+                () => slow.Node.WaitForJobAsync("import", limit.Token));
+
+            var stopped = slow.Node.StopAsync();
+            await cluster.DelayAsync(30);
+
+            Assert.True(stopped.IsCompletedSuccessfully);
+        })).WaitAsync(TimeSpan.FromMinutes(2));
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

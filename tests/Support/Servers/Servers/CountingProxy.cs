@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using System.Text.RegularExpressions;
 using AspireElection.Tests.Faults.Harness;
 
 namespace AspireElection.Tests.Servers;
@@ -52,6 +53,13 @@ internal sealed class CountingProxy : TcpProxy
         lock (t)
             return t.Sent.ToString().Split(text).Length - 1;
     });
+
+    /// <summary>Returns the matches of a pattern in the first million characters that each connection sent.</summary>
+    public List<string> FindSent(Regex pattern) => [.. _connections.Values.SelectMany(state =>
+    {
+        lock (state)
+            return pattern.Matches(state.Sent.ToString()).Select(match => match.Value);
+    })];
 
     private void OnRequest(ConnectionState state, ReadOnlyMemory<byte> bytes)
     {
