@@ -52,11 +52,8 @@ tools_of() {
             topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
             faults-redis:* | faults-postgres:* | topology-migrations:*) echo redis postgres ;;
             faults-network:*) echo postgres ip nft ;;
-            packaging-update:* | packaging-*-redis:*) echo redis ;;
-            packaging-*-postgres:*) echo postgres ;;
-            packaging-job-requests:*) echo redis postgres mariadbd ;;
-            packaging-partitioned:*) echo redis postgres mariadbd azurite-blob ;;
-            packaging-other-stores:*) echo etcd kube-apiserver ;;
+            packaging-update:*) echo redis ;;
+            packaging-upgrades:*) echo redis postgres mariadbd azurite-blob etcd kube-apiserver ;;
             packaging-alerts:*) echo redis prometheus ;;
             packaging-newest:*) echo redis postgres mariadbd etcd kube-apiserver azurite-blob ;;
             packaging-wine:*) echo wine ;;

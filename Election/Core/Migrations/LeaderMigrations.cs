@@ -71,8 +71,9 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     }
 
     /// <summary>
-    /// Copies the migrations' success to the main ledger, the only one that nodes of earlier releases read. Without the
-    /// copy they repeat the migrations, which is safe, so a failure is only logged.
+    /// Copies the migrations' success to the main ledger. After the store has lost its data, nothing else records that
+    /// success again, so an observer or a node on standby would wait forever. On the quorum store, the copy can also be
+    /// the only record that a node can read. A failure is only logged, and the next term tries again.
     /// </summary>
     private Task MirrorAsync(Leadership leadership, MigrationRecord record)
     {

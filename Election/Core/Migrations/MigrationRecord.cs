@@ -6,7 +6,7 @@ namespace AspireElection.Migrations;
 /// <summary>
 /// The recorded state of an election's migrations. Runs are recorded in the migration election's ledger, because their
 /// term would fence the leader out of the main ledger. The main ledger holds the runs of earlier releases and the
-/// successes that a leader mirrors for those releases.
+/// successes that <see cref="LeaderMigrations"/> mirrors.
 /// </summary>
 /// <param name="Main">The record of the <c>migrations</c> job in the main ledger.</param>
 /// <param name="Own">The record of the <c>migrations</c> job in the migration election's ledger.</param>

@@ -62,8 +62,8 @@ internal sealed record StoreCapabilities
     public Func<Term, Task<bool>>? IsHeldAsync { get; init; }
 
     /// <summary>
-    /// Like <see cref="ILedger.WriteAsync"/>, for a value that changes often. An earlier release that has only just
-    /// joined may read a previous value. Null unless a normal write costs as much as the whole ledger.
+    /// Like <see cref="ILedger.WriteAsync"/>, for a value that changes often. Null unless a normal write costs as much
+    /// as the whole ledger.
     /// </summary>
     public Func<Term, string, string, CancellationToken, ValueTask>? WriteSeparatelyAsync { get; init; }
 

@@ -1,8 +1,6 @@
-using AspireElection.Hosting;
-#if WARM_CACHES
 using AspireElection.Caching;
+using AspireElection.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-#endif
 
 namespace AspireElection.UpgradeNode;
 
@@ -15,7 +13,6 @@ internal static class NodeCache
     /// <summary>A change of encoding or escaping would alter this text.</summary>
     public const string Product = "\"Thé\" & 😀";
 
-#if WARM_CACHES
     /// <summary>With this period, a replica checks for a new value every second.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
@@ -27,13 +24,6 @@ internal static class NodeCache
         var entry = await services.GetRequiredService<WarmCache<Catalog>>().GetEntryAsync();
         return new(entry.Term, entry.Value);
     }
-#else
-    private const string Unsupported = "This release has no warm caches.";
-
-    public static void AddTo(ElectionBuilder election, string nodeId) => throw new NotSupportedException(Unsupported);
-
-    public static Task<CacheView> ReadAsync(IServiceProvider services) => throw new NotSupportedException(Unsupported);
-#endif
 }
 
 internal sealed record Catalog(string LoadedBy, string Product);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 
 namespace AspireElection.UpgradeNode;
@@ -60,18 +59,7 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
                 await election.RunJobAsync(job);
                 return null;
             case ["run-partition", var job, var key]:
-                // This file is also compiled against releases that lack the method.
-                await (Task)((dynamic)election).RunPartitionAsync(job, key);
-                return null;
-            case ["retry", var job, var time]:
-                var scheduledTime = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
-                await (Task)((dynamic)election).RetryJobAsync(job, scheduledTime);
-                return null;
-            case ["schedule", var seconds]:
-                BillingJob.ScheduleAt(seconds);
-                return null;
-            case ["behave", var behavior]:
-                BillingJob.Behavior = behavior;
+                await election.RunPartitionAsync(job, key);
                 return null;
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));

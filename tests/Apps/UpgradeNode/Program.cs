@@ -11,16 +11,10 @@ namespace AspireElection.UpgradeNode;
 /// </summary>
 internal static class Program
 {
-    /// <param name="args">
-    /// The node ID, the store, and optionally the seconds at which the billing job is due and
-    /// <see cref="NodeCache.Flag"/>.
-    /// </param>
+    /// <param name="args">The node ID, the store, and optionally <see cref="NodeCache.Flag"/>.</param>
     private static async Task Main(string[] args)
     {
         var (nodeId, store) = (args[0], new NodeStore(args[1]));
-        if (args is [_, _, var seconds and not NodeCache.Flag, ..])
-            BillingJob.ScheduleAt(seconds);
-
         var leader = new LeaderWork();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.SetMinimumLevel(LogLevel.Warning)

@@ -37,8 +37,7 @@ internal static class Workload
             .AddLeaderJob(TickJob, often, PrintRunOf(TickJob))
             .AddLeaderJob(PausableJob, often, PrintRunOf(PausableJob))
             .AddLeaderJob(OnceJob, JobSchedule.Once("v1"), PrintRunOf(OnceJob))
-            .AddLeaderJob(ManualJob, JobSchedule.Manual, PrintRunOf(ManualJob))
-            .AddLeaderJob<BillingJob>();
+            .AddLeaderJob(ManualJob, JobSchedule.Manual, PrintRunOf(ManualJob));
     }
 
     public static void AddPartitionsTo(ElectionBuilder election)

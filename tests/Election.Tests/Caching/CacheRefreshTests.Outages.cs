@@ -5,13 +5,9 @@ namespace AspireElection.Tests.Caching;
 
 public sealed partial class CacheRefreshTests
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void An_edit_during_a_long_outage_of_Redis_is_never_undone_and_spreads_right_after_it(
-        bool isLeaderOfEarlierRelease) => Run(async () =>
+    [Fact]
+    public void An_edit_during_a_long_outage_of_Redis_is_never_undone_and_spreads_right_after_it() => Run(async () =>
     {
-        Redis.HasShortVersions = isLeaderOfEarlierRelease;
         await using Replica leader = await WarmAsync("leader"), one = await WarmAsync("a"), two = await WarmAsync("b");
         await World.DelayAsync(TimeSpan.FromSeconds(2));
         // Redis keeps a value that the followers have not seen.

@@ -57,12 +57,9 @@ public sealed partial class CacheRefreshTests : SimulatedHostTests
         Assert.InRange(_loads.Count, 1, 3);
     });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_refresh_does_not_join_a_running_load(bool isLeaderOfEarlierRelease) => Run(async () =>
+    [Fact]
+    public void A_refresh_does_not_join_a_running_load() => Run(async () =>
     {
-        Redis.HasShortVersions = Redis.LosesMessages = isLeaderOfEarlierRelease;
         await using Replica leader = await WarmAsync("leader"), follower = await WarmAsync("follower");
         await leader.Node.RunJobAsync(Name);
         await Poll.UntilAsync(() => _loads.Count == 2, "the leader has read the old price");
@@ -188,6 +185,7 @@ public sealed partial class CacheRefreshTests : SimulatedHostTests
     {
         Redis.HasShortVersions = true;
         await (await WarmAsync("old")).DisposeAsync();
+        Redis.HasShortVersions = false;
         await using var next = await Create("next", election => election.AddLeaderJob(
             "seed",
             JobSchedule.Once("1"),

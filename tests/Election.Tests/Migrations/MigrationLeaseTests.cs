@@ -131,7 +131,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
     });
 
     [Fact]
-    public void A_leader_migrates_before_its_work_unprompted_and_records_the_success_for_older_releases_too() =>
+    public void A_leader_migrates_before_its_work_unprompted_and_mirrors_the_success_to_the_main_ledger() =>
         Run(async () =>
         {
             await using var replica = await CreateReplica("one", Healthy, options =>

@@ -3,7 +3,7 @@ using AspireElection.Stores.Records;
 
 namespace AspireElection.Tests.Records;
 
-/// <summary>Ledger values in separate records: their cost, their fence, and what earlier releases read.</summary>
+/// <summary>Ledger values in separate records: their cost and their fence.</summary>
 public sealed class SeparateEntryTests
 {
     [Fact]
@@ -94,36 +94,16 @@ public sealed class SeparateEntryTests
     });
 
     [Fact]
-    public void The_copies_are_current_after_a_release() => RecordWorld.Run(async world =>
+    public void A_member_declares_to_the_previous_release_that_it_reads_entries() => RecordWorld.Run(async world =>
     {
-        var a = await JoinAsync(world, "a");
-        var term = await a.AcquireAsync();
-        await WriteAsync(a, term.Token, "first");
-        await WriteAsync(a, term.Token, "second");
+        await JoinAsync(world, "a");
 
-        await a.ReleaseAsync(term);
-
-        Assert.Equal("second", ReadCopy(world));
+        var members = world.Records.Keys.Single(key => key.EndsWith(MembersContent.Name, StringComparison.Ordinal));
+        Assert.Contains("\"readsEntries\":true", world.Records[members], StringComparison.Ordinal);
     });
 
     [Fact]
-    public void The_copies_stay_current_while_an_earlier_release_is_a_member() => RecordWorld.Run(async world =>
-    {
-        var a = await JoinAsync(world, "a");
-        await WriteAsync(a, 1, "first");
-        await WriteAsync(a, 1, "second");
-
-        await world.Start("earlier").HeartbeatAsync();
-        await a.HeartbeatAsync();
-        await world.DelayAsync(1);
-
-        Assert.Equal("second", ReadCopy(world));
-        await WriteAsync(a, 1, "third");
-        Assert.Equal("third", ReadCopy(world));
-    });
-
-    [Fact]
-    public void A_value_that_an_earlier_release_writes_supersedes_the_entry() => RecordWorld.Run(async world =>
+    public void A_stored_ledger_that_lists_no_entries_supersedes_them() => RecordWorld.Run(async world =>
     {
         var a = await JoinAsync(world, "a");
         await WriteAsync(a, 1, "first");
@@ -148,7 +128,4 @@ public sealed class SeparateEntryTests
 
     private static IEnumerable<string> EntryKeys(RecordWorld world) =>
         world.Records.Keys.Where(key => key.EndsWith(".entry", StringComparison.Ordinal));
-
-    private static string ReadCopy(RecordWorld world) =>
-        RecordFormat.Parse<LedgerContent>(world.Records[RecordWorld.LedgerKey]!)!.Content.Values["k"];
 }

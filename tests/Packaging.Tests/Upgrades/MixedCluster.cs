@@ -44,13 +44,11 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
             Start(build);
     }
 
-    public UpgradeNodeProcess Start(NodeBuild build, params string[] arguments)
+    public UpgradeNodeProcess Start(NodeBuild build)
     {
-        if (hasCache)
-            arguments = [.. arguments, NodeCache.Flag];
-
+        string[] arguments = hasCache ? [store, NodeCache.Flag] : [store];
         var node = new UpgradeNodeProcess(
-            $"{build.Name}-{_started.Count + 1}", build, [store, .. arguments], _server.ConnectionString, Journal);
+            $"{build.Name}-{_started.Count + 1}", build, arguments, _server.ConnectionString, Journal);
         _started.Add(node);
         _running.Add(node);
         return node;
@@ -61,13 +59,6 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
         _running.Remove(node);
         await node.StopAsync();
         Trace($"{node.Id} has stopped");
-    }
-
-    public async Task KillAsync(UpgradeNodeProcess node)
-    {
-        _running.Remove(node);
-        await node.KillAsync();
-        Trace($"{node.Id} was killed");
     }
 
     /// <summary>Stops a node gracefully, starts one of another build, and waits until it has its partitions.</summary>

@@ -7,9 +7,9 @@ internal sealed record NodeBuild(string Name, string Assembly)
 {
     public static NodeBuild Current { get; } = new("new", Command.AssemblyPath("UpgradeNode"));
 
-    public static async Task<NodeBuild> OfReleaseAsync(string commit)
+    public static async Task<NodeBuild> OfPreviousReleaseAsync()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The nodes' events are ordered by Linux's monotonic clock.");
-        return new("old", await EarlierRelease.NodeAsync(commit));
+        return new("old", await PreviousRelease.NodeAsync());
     }
 }

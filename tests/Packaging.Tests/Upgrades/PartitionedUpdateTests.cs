@@ -3,9 +3,9 @@ using AspireElection.UpgradeNode;
 namespace AspireElection.Tests.Upgrades;
 
 /// <summary>
-/// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between an
-/// earlier release and the current build. If both have warm caches, the nodes on Redis also share one. The blob store
-/// does not support partitions, so it omits their steps.
+/// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between the
+/// previous release and the current build. The nodes on Redis also share a warm cache. The blob store does not support
+/// partitions, so it omits their steps.
 /// </summary>
 [Collection(SdkCommands.Name)]
 public sealed class PartitionedUpdateTests
@@ -15,24 +15,25 @@ public sealed class PartitionedUpdateTests
 
     private static readonly string[] s_stores = ["redis", "postgres", "mariadb", "azurite"];
 
-    public static TheoryData<string, string> Matrix => Releases.Matrix(Releases.With(Releases.Partitions), s_stores);
+    /// <summary><c>eng/shards.txt</c> selects a store by its label.</summary>
+    public static TheoryData<string> Stores =>
+        new(s_stores.Select(store => new TheoryDataRow<string>(store) { Label = store }));
 
-    public static TheoryData<string, string> MatrixWithPartitions =>
-        Releases.Matrix(Releases.With(Releases.Partitions), [.. s_stores.Where(NodeStore.SupportsPartitions)]);
+    public static TheoryData<string> StoresWithPartitions => [.. s_stores.Where(NodeStore.SupportsPartitions)];
 
-    [Theory, MemberData(nameof(Matrix))]
-    public Task A_rolling_update_keeps_single_owners_checkpoints_history_and_commands(string commit, string store) =>
-        UpdateAsync(commit, store, isUpgrade: true);
+    [Theory, MemberData(nameof(Stores))]
+    public Task A_rolling_update_keeps_single_owners_checkpoints_history_and_commands(string store) =>
+        UpdateAsync(store, isUpgrade: true);
 
     /// <summary>Unlike in an update, the current build creates the tables and the first records.</summary>
-    [Theory, MemberData(nameof(Matrix))]
-    public Task A_rollback_keeps_single_owners_checkpoints_history_and_commands(string commit, string store) =>
-        UpdateAsync(commit, store, isUpgrade: false);
+    [Theory, MemberData(nameof(Stores))]
+    public Task A_rollback_keeps_single_owners_checkpoints_history_and_commands(string store) =>
+        UpdateAsync(store, isUpgrade: false);
 
-    [Theory, MemberData(nameof(MatrixWithPartitions))]
-    public async Task An_earlier_release_neither_repeats_nor_widens_a_request_for_one_key(string commit, string store)
+    [Theory, MemberData(nameof(StoresWithPartitions))]
+    public async Task The_previous_release_neither_repeats_nor_widens_a_request_for_one_key(string store)
     {
-        var (key, earlier) = (Workload.Keys[0], await NodeBuild.OfReleaseAsync(commit));
+        var (key, earlier) = (Workload.Keys[0], await NodeBuild.OfPreviousReleaseAsync());
         await using var cluster = new MixedCluster(store);
         await cluster.StartAsync(NodeBuild.Current, count: 2);
         await cluster.UntilBalancedAsync();
@@ -51,12 +52,11 @@ public sealed class PartitionedUpdateTests
         Assert.Equal([2, 1], Workload.Keys.Select(each => CountRuns(cluster, each)));
     }
 
-    private static async Task UpdateAsync(string commit, string store, bool isUpgrade)
+    private static async Task UpdateAsync(string store, bool isUpgrade)
     {
-        var earlier = await NodeBuild.OfReleaseAsync(commit);
+        var earlier = await NodeBuild.OfPreviousReleaseAsync();
         var (outgoing, incoming) = isUpgrade ? (earlier, NodeBuild.Current) : (NodeBuild.Current, earlier);
-        var hasCache = store == "redis" && Releases.With(Releases.WarmCaches).Contains(commit);
-        await using var cluster = new MixedCluster(store, hasCache);
+        await using var cluster = new MixedCluster(store, hasCache: store == "redis");
         await cluster.StartAsync(outgoing, count: 2);
         var term = await cluster.UntilBalancedAsync();
         var veteran = cluster.Nodes.Single(node => node.Id == term.Node);

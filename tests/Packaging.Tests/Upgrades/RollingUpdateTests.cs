@@ -9,8 +9,8 @@ using AspireElection.Tests.Workers;
 namespace AspireElection.Tests.Upgrades;
 
 /// <summary>
-/// Runs workers of an earlier release and of the current one side by side on one store, as in a rolling update or its
-/// rollback. In both directions, leadership passes from each version to the other.
+/// Runs workers of the previous release and of the current build side by side on one store, as in a rolling update or
+/// its rollback. In both directions, leadership passes from each version to the other.
 /// </summary>
 [Collection(SdkCommands.Name)]
 public sealed class RollingUpdateTests : IAsyncLifetime
@@ -26,20 +26,18 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
     private Testbed? _environment;
 
-    public static TheoryData<string, string> Matrix => Releases.Matrix(Releases.All, Fault.WorkerStores);
+    public static TheoryData<string> Stores => [.. Fault.WorkerStores];
 
-    [Theory, MemberData(nameof(Matrix))]
-    public Task There_are_never_two_leaders_in_a_rolling_update(string commit, string store) =>
-        UpdateAsync(commit, store, isUpgrade: true);
+    [Theory, MemberData(nameof(Stores))]
+    public Task There_are_never_two_leaders_in_a_rolling_update(string store) => UpdateAsync(store, isUpgrade: true);
 
-    [Theory, MemberData(nameof(Matrix))]
-    public Task There_are_never_two_leaders_in_a_rollback(string commit, string store) =>
-        UpdateAsync(commit, store, isUpgrade: false);
+    [Theory, MemberData(nameof(Stores))]
+    public Task There_are_never_two_leaders_in_a_rollback(string store) => UpdateAsync(store, isUpgrade: false);
 
-    private async Task UpdateAsync(string commit, string store, bool isUpgrade)
+    private async Task UpdateAsync(string store, bool isUpgrade)
     {
-        var (old, current) =
-            (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
+        var old = await PreviousRelease.WorkerAsync();
+        var current = Path.Combine(AppContext.BaseDirectory, "Workers.dll");
         var (outgoing, incoming) = isUpgrade ? (old, current) : (current, old);
         await (_environment = Testbed.Create(store)).StartAsync();
         string[] nodes = ["n1", "n2", "n3"];
@@ -54,9 +52,8 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         await WaitForAgreedLeaderAsync(first);
         runs = await WaitForMoreRunsAsync(runs);
 
-        // The earlier release must tolerate the records of a pause, and must not lose them while it leads.
-        if (isUpgrade)
-            await PauseJobAsync(first);
+        // The outgoing version must not lose a pause while it leads.
+        await PauseJobAsync(first);
 
         // Killing the incoming version's only worker causes a failover back to the outgoing version.
         await KillAsync(first);
@@ -72,9 +69,8 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         await StopAsync(leader);
         await WaitForAgreedLeaderAsync();
         await WaitForMoreRunsAsync(runs);
-        if (isUpgrade)
-            await UntilAsync("the job is still paused", async () =>
-                (await QueryAllAsync<Job>("jobs")).Count(job => job is { Name: PausedJob, State: "paused" }) == 2);
+        await UntilAsync("the job is still paused", async () =>
+            (await QueryAllAsync<Job>("jobs")).Count(job => job is { Name: PausedJob, State: "paused" }) == 2);
 
         var periods = _started.SelectMany(GetLeadershipPeriods).OrderBy(period => period.Term).ToList();
         Assert.True(periods.Count >= 4, _started.GetOutput());

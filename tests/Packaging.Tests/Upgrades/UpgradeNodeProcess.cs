@@ -64,15 +64,10 @@ internal sealed class UpgradeNodeProcess : IAsyncDisposable
         Assert.True(_process.ExitCode == 0, $"{Id} exited with code {_process.ExitCode}.\n{Log}");
     }
 
-    public Task KillAsync()
-    {
-        _process.Kill();
-        return _process.WaitForExitAsync();
-    }
-
     public async ValueTask DisposeAsync()
     {
-        await KillAsync();
+        _process.Kill();
+        await _process.WaitForExitAsync();
         _process.Dispose();
     }
 

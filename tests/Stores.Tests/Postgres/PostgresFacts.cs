@@ -86,7 +86,7 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
     protected Task<long> TerminateHolderAsync() => QueryScalarAsync<long>(
         "SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE locktype = 'advisory' AND granted AND " +
         "(classid::bigint << 32 | objid::bigint) = $1",
-        AdvisoryLockKeys.LegacyKeyFor(Election));
+        AdvisoryLockKeys.For(Election, "public"));
 
     protected Task<long> CountWaitingAsync() => QueryScalarAsync<long>(CountWaitingSql, Election);
 

@@ -6,7 +6,7 @@ internal sealed class MemoryCopy<T>(TimeProvider clock)
     private readonly Lock _gate = new();
     private volatile WarmCacheEntry<T>? _latest;
     private volatile TaskCompletionSource<WarmCacheEntry<T>> _next = CreateSource();
-    private volatile CacheVersion _known = CacheVersion.None with { Request = 0 };
+    private volatile CacheVersion _known = CacheVersion.None;
 
     /// <summary>The latest entry, even if it is too old to be served.</summary>
     public WarmCacheEntry<T>? Latest => _latest;
@@ -33,7 +33,7 @@ internal sealed class MemoryCopy<T>(TimeProvider clock)
         lock (_gate)
         {
             var latest = version.IsWrittenBefore(_known) ? _known : version;
-            _known = latest with { Request = Math.Max(version.Request ?? 0, _known.Request ?? 0) };
+            _known = latest with { Request = Math.Max(version.Request, _known.Request) };
         }
     }
 

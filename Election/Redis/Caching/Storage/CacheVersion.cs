@@ -4,7 +4,7 @@ namespace AspireElection.Caching;
 
 /// <summary>
 /// Describes one write of a shared value, as <c>TERM:WRITE:REQUEST:BYTES:LIFETIME_MS</c> and an optional
-/// <c>:lossy</c>. Earlier releases write only the first two fields, and parse only the first.
+/// <c>:lossy</c>. A value that an earlier release has stored has only the first two fields.
 /// </summary>
 /// <param name="Term">The fencing token of the writer.</param>
 /// <param name="Write">Increases within the term.</param>
@@ -15,8 +15,8 @@ internal sealed record CacheVersion(long Term, long Write)
     /// <summary>Precedes every write.</summary>
     public static CacheVersion None { get; } = new(0, 0);
 
-    /// <summary>The ID of a run request that was stored before the load began.</summary>
-    public long? Request { get; init; }
+    /// <summary>The ID of a run request that was stored before the load began, or 0 if none is known.</summary>
+    public long Request { get; init; }
 
     /// <summary>The length of the JSON in bytes.</summary>
     public long? Size { get; init; }
@@ -32,7 +32,7 @@ internal sealed record CacheVersion(long Term, long Write)
         var fields = text.Split(':');
         return new(Number(0) ?? 0, Number(1) ?? 0)
         {
-            Request = Number(2),
+            Request = Number(2) ?? 0,
             Size = Number(3),
             Lifetime = Number(4) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
             IsLossy = fields.Contains(LossyMark),
@@ -47,12 +47,7 @@ internal sealed record CacheVersion(long Term, long Write)
     public bool IsWrittenBefore(CacheVersion other) => Term < other.Term || (Term == other.Term && Write < other.Write);
 
     /// <summary>Whether this value was written before the other, or may lack a refresh that the other has.</summary>
-    public bool IsOlderThan(CacheVersion other)
-    {
-        // An earlier release names no request, so only its next write can include one.
-        var request = IsSameWriteAs(other) ? Request ?? 0 : Request;
-        return IsWrittenBefore(other) || request < other.Request;
-    }
+    public bool IsOlderThan(CacheVersion other) => IsWrittenBefore(other) || Request < other.Request;
 
     public override string ToString()
     {

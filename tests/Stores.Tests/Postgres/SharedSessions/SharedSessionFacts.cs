@@ -66,5 +66,6 @@ public abstract class SharedSessionFacts(PostgresServer server) : PostgresFacts(
         Assert.All(await Task.WhenAll(grants.Select(g => Renew(store, g, leaseDuration))), result =>
             Assert.Equal(expected, result));
 
-    protected static long[] Keys(IEnumerable<string> elections) => [.. elections.Select(AdvisoryLockKeys.LegacyKeyFor)];
+    protected static long[] Keys(IEnumerable<string> elections) =>
+        [.. elections.Select(election => AdvisoryLockKeys.For(election, "public"))];
 }

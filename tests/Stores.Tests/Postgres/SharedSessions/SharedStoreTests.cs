@@ -107,7 +107,7 @@ public sealed class SharedStoreTests(PostgresServer server) : SharedSessionFacts
     {
         var services = new ServiceCollection();
         services.AddElection("one").UsePostgres(Source);
-        services.AddElection("two").UsePostgres(Source, lockSessions: 2);
+        services.AddElection("two").UsePostgres(Source);
         await using var provider = services.BuildServiceProvider();
         var stores = ((string[])["one", "two"])
             .Select(e => (PostgresStore)provider.GetRequiredKeyedService<IElectionStore>(e))

@@ -93,12 +93,10 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         Print(before, await next);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_advisory_lock_that_another_application_holds_is_reported(bool isLegacyLock)
+    [Fact]
+    public async Task An_advisory_lock_that_another_application_holds_is_reported()
     {
-        var key = isLegacyLock ? AdvisoryLockKeys.LegacyKeyFor(Election) : AdvisoryLockKeys.For(Election, "public");
+        var key = AdvisoryLockKeys.For(Election, "public");
         var store = CreateStore();
         await CreateTablesAsync();
         await using var other = await Source.OpenConnectionAsync();

@@ -9,7 +9,7 @@ internal static class PostgresFaults
 {
     private static readonly string LeaseLockFilter =
         "locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = " +
-        $"{AdvisoryLockKeys.LegacyKeyFor(Testbed.Election)}";
+        $"{AdvisoryLockKeys.For(Testbed.Election, "public")}";
 
     public const string CutOffAndTerminated = "leader cut off, and its session ended by an administrator";
 

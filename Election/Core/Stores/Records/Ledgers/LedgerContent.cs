@@ -21,8 +21,8 @@ internal sealed record LedgerContent(
         "restore it from a backup, or delete it to start with an empty ledger, in which case completed jobs run again";
 
     /// <summary>
-    /// The keys whose current values are in <see cref="SeparateEntries"/>. Earlier releases use the copies in
-    /// <see cref="Values"/> instead. Their first write drops this list, which makes the copies current again.
+    /// The keys whose current values are in <see cref="SeparateEntries"/>. <see cref="Values"/> has an earlier
+    /// value of each, which applies if its entry is missing or damaged.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Separate { get; init; }

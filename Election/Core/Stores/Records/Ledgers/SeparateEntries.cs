@@ -7,10 +7,6 @@ namespace AspireElection.Stores.Records;
 /// Keeps often written values of a ledger in one record each, so that the cost of a write does not depend on the other
 /// values. Each record has its own fence.
 /// </summary>
-/// <remarks>
-/// Earlier releases read only the ledger record, so a term copies the entries into it when it ends. While a node of
-/// such a release is a member, the leader uses only the ledger record.
-/// </remarks>
 internal sealed class SeparateEntries(RecordClient client, string election)
 {
     /// <summary>This many job histories stay far below a server's limit for one statement.</summary>

@@ -7,9 +7,10 @@ using Xunit.Sdk;
 
 namespace AspireElection.Tests.Upgrades;
 
-/// <summary>Builds an application against an earlier commit once, and stores it in the user's cache.</summary>
-internal static class EarlierRelease
+/// <summary>Builds an application against the previous release once, and stores it in the user's cache.</summary>
+internal static class PreviousRelease
 {
+    private const string Commit = "e6188694";
     private const string NodeProject = "tests/Apps/UpgradeNode";
 
     /// <summary>Omits everything that does not affect how the application behaves.</summary>
@@ -25,15 +26,15 @@ internal static class EarlierRelease
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> s_builds = new();
 
     /// <summary>
-    /// Returns the path of the commit's <c>Workers.dll</c>. Skips the test if the checkout does not have the commit.
+    /// Returns the path of the release's <c>Workers.dll</c>. Skips the test if the checkout does not have its commit.
     /// </summary>
-    public static Task<string> WorkerAsync(string commit) => GetAsync(commit, "Workers", "bin", []);
+    public static Task<string> WorkerAsync() => GetAsync("Workers", "bin", []);
 
     /// <summary>
-    /// Returns the path of <c>UpgradeNode.dll</c>, compiled from the current source against the commit's library. Skips
-    /// the test if the checkout does not have the commit.
+    /// Returns the path of <c>UpgradeNode.dll</c>, compiled from the current source against the release's library.
+    /// Skips the test if the checkout does not have its commit.
     /// </summary>
-    public static Task<string> NodeAsync(string commit)
+    public static Task<string> NodeAsync()
     {
         var sources = Directory.GetFiles(Path.Combine(SourceFolder.Root, NodeProject))
             .Where(file => Path.GetExtension(file) is ".cs" or ".csproj")
@@ -41,21 +42,19 @@ internal static class EarlierRelease
             .ToArray();
         var text = string.Concat(sources.Select(file => $"{Path.GetFileName(file)}\0{File.ReadAllText(file)}\0"));
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 8);
-        return GetAsync(commit, NodeProject, $"node-{hash}", sources);
+        return GetAsync(NodeProject, $"node-{hash}", sources);
     }
 
-    /// <param name="commit">The commit to export.</param>
     /// <param name="project">The project's folder, relative to the root of the repository.</param>
-    /// <param name="cacheKey">The name of the output's folder among the commit's cached builds.</param>
+    /// <param name="cacheKey">The name of the output's folder among the release's cached builds.</param>
     /// <param name="sources">Files that replace the contents of the project's folder, or none to keep them.</param>
-    private static Task<string> GetAsync(string commit, string project, string cacheKey, string[] sources)
+    private static Task<string> GetAsync(string project, string cacheKey, string[] sources)
     {
-        var output = Path.Combine(ServerCache.Folder, "versions", commit, cacheKey);
-        return s_builds.GetOrAdd(output, new Lazy<Task<string>>(() => BuildAsync(commit, project, output, sources)))
-            .Value;
+        var output = Path.Combine(ServerCache.Folder, "versions", Commit, cacheKey);
+        return s_builds.GetOrAdd(output, new Lazy<Task<string>>(() => BuildAsync(project, output, sources))).Value;
     }
 
-    private static async Task<string> BuildAsync(string commit, string project, string output, string[] sources)
+    private static async Task<string> BuildAsync(string project, string output, string[] sources)
     {
         var assembly = Path.Combine(output, $"{Path.GetFileName(project)}.dll");
         if (File.Exists(assembly))
@@ -66,7 +65,7 @@ internal static class EarlierRelease
         var work = Directory.CreateDirectory($"{output}-{Path.GetRandomFileName()}").FullName;
         try
         {
-            await ExportAsync(commit, $"{work}/source.tar");
+            await ExportAsync($"{work}/source.tar");
             string[] exclusions = sources.Length > 0 ? [$"--exclude={project}"] : [];
             await Command.SucceedAsync("tar", [.. exclusions, "-xf", $"{work}/source.tar", "-C", work]);
             var folder = Directory.CreateDirectory(Path.Combine(work, project)).FullName;
@@ -83,18 +82,18 @@ internal static class EarlierRelease
         }
     }
 
-    private static async Task ExportAsync(string commit, string archive)
+    private static async Task ExportAsync(string archive)
     {
         try
         {
-            var (exitCode, _, errors) = await Command.RunAsync("git", ["archive", $"--output={archive}", commit]);
+            var (exitCode, _, errors) = await Command.RunAsync("git", ["archive", $"--output={archive}", Commit]);
             Assert.SkipUnless(
                 exitCode == 0,
-                $"This checkout does not have commit {commit}; clone it with its full history. {errors.Trim()}");
+                $"This checkout does not have commit {Commit}; clone it with its full history. {errors.Trim()}");
         }
         catch (Win32Exception)
         {
-            throw SkipException.ForSkip($"Building commit {commit} requires git.");
+            throw SkipException.ForSkip($"Building commit {Commit} requires git.");
         }
     }
 }
