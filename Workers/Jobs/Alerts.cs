@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using AspireElection.Jobs;
-using AspireElection.Telemetry;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Workers.Jobs;
@@ -16,7 +15,7 @@ internal sealed partial class Alerts(
     LeaderlessGaps gaps, ILeaderElection election, IOptionsMonitor<ElectionOptions> options, ILogger<Alerts> logger)
     : ILeaderJob
 {
-    private static readonly Meter Meter = new(ElectionTelemetry.Name);
+    private static readonly Meter Meter = new("AspireElection");
 
     private static readonly Counter<long> Leaderless = Meter.CreateCounter<long>(
         "election.alerts",

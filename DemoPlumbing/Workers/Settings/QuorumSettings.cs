@@ -24,14 +24,14 @@ internal sealed record QuorumSettings(QuorumPeers Cluster, string DataDirectory)
             : null;
     }
 
-    public QuorumOptions ToOptions(string nodeId) => new()
+    public void ApplyTo(QuorumStoreOptions options, string nodeId)
     {
-        NodeId = nodeId,
-        Peers = Cluster.Addresses,
-        InitialLeaders = Cluster.InitialLeaders,
-        DataDirectory = DataDirectory,
-        ClusterKey = Cluster.ClusterKey,
-    };
+        options.NodeId = nodeId;
+        options.Peers = Cluster.Addresses.ToDictionary();
+        options.InitialLeaders = [.. Cluster.InitialLeaders];
+        options.DataDirectory = DataDirectory;
+        options.ClusterKey = Cluster.ClusterKey;
+    }
 
     /// <summary>
     /// Returns the URL that a peer listens on: its address in the peer list, or all addresses if the list has a host

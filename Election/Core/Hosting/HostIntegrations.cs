@@ -16,14 +16,13 @@ internal static class HostIntegrations
 
     public static void Add(IServiceCollection services, string election)
     {
-        // The first store wrapper to be registered is used. The AppHost's comes first, because it is unconditional.
         AppHostClient.AddTo(services, election, Environment.GetEnvironmentVariable);
-        s_web?.Add(services, election);
+        s_web?.Add(services);
     }
 }
 
 /// <summary>Lets a package that Core cannot reference add its services to every election.</summary>
 internal interface IHostIntegration
 {
-    void Add(IServiceCollection services, string election);
+    void Add(IServiceCollection services);
 }

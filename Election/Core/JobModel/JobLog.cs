@@ -24,11 +24,6 @@ internal static partial class JobLog
     public static partial void SuspiciousSchedule(
         ILogger logger, string job, string election, string schedule, string problem);
 
-    [LoggerMessage(31, LogLevel.Warning,
-        "Election '{Election}': service '{Job}' returned from ExecuteAsync and will be restarted. " +
-        "To keep it alive instead, register it with AddHostedService")]
-    public static partial void ServiceReturned(ILogger logger, string job, string election);
-
     [LoggerMessage(32, LogLevel.Information, "Election '{Election}': waiting for job '{Job}': {Reason}")]
     public static partial void Waiting(ILogger logger, string job, string election, string reason);
 

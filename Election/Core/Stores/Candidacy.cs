@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace AspireElection;
 
 /// <summary>Describes a campaigning candidate to a store. This type is thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Candidacy
 {
     private readonly Action? _renewNow;

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace AspireElection;
 
 /// <summary>Generates the fencing tokens by which every store numbers its terms.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FencingToken
 {
     /// <summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AspireElection;
 
 /// <summary>Grants, renews and releases the lease of each election.</summary>
@@ -26,7 +24,6 @@ namespace AspireElection;
 /// </list>
 /// All members are thread-safe and can be used for several elections concurrently.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILeaseStore
 {
     /// <summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AspireElection;
 
 /// <summary>Tracks the nodes that participate in an election.</summary>
@@ -15,7 +13,6 @@ namespace AspireElection;
 /// </list>
 /// A canceled call throws <see cref="OperationCanceledException"/>, but may still have taken effect.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMembership
 {
     /// <summary>

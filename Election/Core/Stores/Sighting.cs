@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AspireElection;
 
 /// <summary>An observation of the state of a lease.</summary>
@@ -11,5 +9,4 @@ namespace AspireElection;
 /// <param name="Released">
 /// Whether the store reported that the last term was released rather than ended by a failure.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Sighting(Leader? Leader, long EndsAt, bool Released = false);

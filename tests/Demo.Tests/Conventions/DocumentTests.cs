@@ -14,8 +14,8 @@ public sealed partial class DocumentTests
 {
     public static TheoryData<string> Pages =>
     [
-        "CONTRIBUTING.md", "SECURITY.md", "benchmarks/README.md", "samples/README.md", "tests/README.md",
-        .. Manual.Pages,
+        "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "benchmarks/README.md", "samples/README.md",
+        "tests/README.md", .. Manual.Pages,
     ];
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class TracesTests : PageTestBase
     {
         var worker = await LeaderAsync();
         var exported = ExportedRequests.Of(worker.Services);
-        string[] untraced = ["/election", "/leader", "/health", "/Health/", "/alive", "/quorum", "/_election"];
+        string[] untraced = ["/election", "/leader", "/health", "/Health/", "/alive", "/quorum"];
         string[] traced = ["/election/shop/jobs", "/jobs"];
 
         foreach (var path in untraced.Concat(traced))

@@ -36,7 +36,7 @@ public sealed class SecretsTests
         AssertNoSecretInToString(
         [
             settings,
-            settings.Quorum!.ToOptions("a"),
+            settings.Quorum!,
             SettingValues.Read(SettingsTable.All, [], ConfiguredVariables.GetValueOrDefault, _ => null, []),
         ]);
     }

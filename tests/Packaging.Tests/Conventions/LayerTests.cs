@@ -21,7 +21,7 @@ public sealed class LayerTests
         "Candidate.cs uses Partitions", "Candidate.cs uses JobModel", "Candidate.cs uses Coordination",
         // Its interface returns JobState and PartitionMap.
         "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses JobModel",
-        // The public JobState.ReadAllAsync includes the migrations.
+        // JobState.ReadAllAsync includes the migrations.
         "JobState.cs uses Coordination",
     ];
 

@@ -144,7 +144,8 @@ public sealed class CacheWarmingTests(ITestOutputHelper output) : IAsyncLifetime
         var election = builder.AddElection("shop", options => options.NodeId = node);
         if (store is null)
         {
-            election.UseRedis("redis", keyPrefix: "app:").AddCacheWarming("catalog", _period, LoadAsync);
+            election.UseRedis("redis", options => options.KeyPrefix = "app:")
+                .AddCacheWarming("catalog", _period, LoadAsync);
         }
         else
         {

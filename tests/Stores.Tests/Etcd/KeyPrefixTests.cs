@@ -13,8 +13,8 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
     public async Task Stores_with_different_key_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
     {
         var options = EtcdOptions.Parse(Server.ConnectionString);
-        await using var shop = new EtcdStore(options.WithPrefix("shop:"), BootClock.Instance);
-        await using var bank = new EtcdStore(options.WithPrefix("bank:"), BootClock.Instance);
+        await using var shop = new EtcdStore(WithPrefix(options.Endpoints, "shop:"), BootClock.Instance);
+        await using var bank = new EtcdStore(WithPrefix(options.Endpoints, "bank:"), BootClock.Instance);
         var held = await shop.AcquireAsync(CreateCandidacy("a"), TestCancellation);
         await bank.AcquireAsync(CreateCandidacy("b"), TestCancellation);
         await shop.HeartbeatAsync(
@@ -42,5 +42,8 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
     [InlineData("a|b:")]
     [InlineData("election:")]
     public void A_prefix_that_could_collide_with_election_keys_is_rejected(string prefix) =>
-        Assert.Throws<ArgumentException>(() => EtcdOptions.Parse("http://localhost").WithPrefix(prefix));
+        Assert.Throws<ArgumentException>(() => WithPrefix([new("http://localhost")], prefix));
+
+    private static EtcdOptions WithPrefix(IReadOnlyList<Uri> endpoints, string prefix) =>
+        new() { Endpoints = endpoints, KeyPrefix = prefix };
 }

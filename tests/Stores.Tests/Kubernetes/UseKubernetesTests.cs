@@ -1,5 +1,4 @@
 using AspireElection.Hosting;
-using AspireElection.Stores.Kubernetes;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 
@@ -8,11 +7,6 @@ namespace AspireElection.Tests.Kubernetes;
 /// <summary>Tests <c>UseKubernetes</c> on a host, as an application would call it.</summary>
 public sealed class UseKubernetesTests(KubernetesServer server) : KubernetesFacts(server)
 {
-    [Fact]
-    public Task Hosts_configured_with_KubernetesOptions_hand_over_leadership() =>
-        TwoHosts.AssertHandoverAsync(election =>
-            election.UseKubernetes(new KubernetesOptions(Server.Configuration(namespaceName: Namespace))));
-
     [Fact]
     public async Task Hosts_configured_with_a_kubeconfig_and_a_namespace_hand_over_a_Lease_in_that_namespace()
     {

@@ -145,7 +145,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         Server.ConnectionString.Replace($":{Server.Port}", $":{proxy.Port}", StringComparison.Ordinal);
 
     private static ElectionOptions Options(string node) =>
-        new() { NodeId = node, LeaseDuration = s_leaseDuration, ReplacesDisconnectedAtOnce = true };
+        new() { NodeId = node, LeaseDuration = s_leaseDuration, FailoverOnDisconnect = true };
 
     private Candidacy CreateCandidacy(string node, bool failoverOnDisconnect) =>
         new(

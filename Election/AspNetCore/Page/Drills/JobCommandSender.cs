@@ -33,8 +33,8 @@ internal sealed class JobCommandSender(
     }
 
     /// <summary>
-    /// The leader comes first, because a worker of an earlier release runs a job only if it leads. Observers and
-    /// standby nodes come last, because they do not run migrations.
+    /// The leader comes first, because it can start the run immediately. Observers and standby nodes come last,
+    /// because they do not run migrations.
     /// </summary>
     private IEnumerable<(CandidateId Node, string? Address)> Targets(MonitorSnapshot snapshot)
     {

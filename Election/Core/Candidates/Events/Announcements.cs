@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using AspireElection.Telemetry;
 
 namespace AspireElection;
@@ -14,7 +13,6 @@ namespace AspireElection;
 /// a heartbeat after extending its trust window, at a cost that grows with the number of subscribers: microseconds for
 /// a few, and about 5 ms for 10,000.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Announcements
 {
     private readonly FanOut<Announcement> _fanOut;

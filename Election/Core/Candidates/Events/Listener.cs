@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
@@ -9,7 +8,6 @@ namespace AspireElection;
 /// dropped and counted in <see cref="Lost"/>. Dispose it at any time to unsubscribe. Only one reader at a time is
 /// supported.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Listener : IDisposable
 {
     private readonly Subscription<Announcement> _announcements;

@@ -14,13 +14,13 @@ namespace AspireElection.History;
 public sealed record Transition
 {
     /// <summary>The name of the ledger log that holds the transitions, oldest first.</summary>
-    public const string Log = "history";
+    internal const string Log = "history";
 
     /// <summary>
     /// The number of entries that the history log retains. A term may write two entries, and the later one supersedes
     /// the earlier.
     /// </summary>
-    public const int Kept = 400;
+    internal const int Kept = 400;
 
     private const int MaxSteps = 20;
 
@@ -93,7 +93,7 @@ public sealed record Transition
     internal bool IsHandover => Reason is "resigned" or "preempted" or "stopped" or "released";
 
     /// <summary>Reads the transitions of an election from the store, oldest first and one per term.</summary>
-    public static async Task<IReadOnlyList<Transition>> ReadAllAsync(
+    internal static async Task<IReadOnlyList<Transition>> ReadAllAsync(
         ILedger ledger, string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();

@@ -23,15 +23,12 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
         }
     }
 
-    /// <summary>
-    /// Registers an election's <see cref="Drill"/>, and wraps its store if <paramref name="isEnabled"/> returns true
-    /// when the candidate is created. Only the first call for an election has an effect.
-    /// </summary>
-    public static void AddTo(IServiceCollection services, string election, Func<IServiceProvider, bool> isEnabled)
+    /// <summary>Registers an election's <see cref="Drill"/>, and wraps its store. Idempotent.</summary>
+    public static void AddTo(IServiceCollection services, string election)
     {
         services.TryAddKeyedSingleton(election, static (provider, _) => new Drill(ElectionRuntime.Of(provider).Clock));
-        services.TryAddKeyedSingleton(election, (provider, _) => new StoreWrapper(inner =>
-            isEnabled(provider) ? new DrilledStore(inner, provider.GetRequiredKeyedService<Drill>(election)) : inner));
+        services.TryAddKeyedSingleton(election, (provider, _) =>
+            new StoreWrapper(inner => new DrilledStore(inner, provider.GetRequiredKeyedService<Drill>(election))));
     }
 
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
