@@ -14,7 +14,8 @@ internal sealed class BaseImageRegistry : IDisposable
 {
     private const string ManifestMediaType = "application/vnd.docker.distribution.manifest.v2+json";
 
-    private readonly HttpListener _listener = new();
+    // A client that disconnects during a response must not end the loop that serves the others.
+    private readonly HttpListener _listener = new() { IgnoreWriteExceptions = true };
     private readonly Dictionary<string, byte[]> _blobs = [];
     private readonly byte[] _manifest;
 

@@ -65,6 +65,11 @@ public sealed class LoopbackListener : IAsyncDisposable
                 var client = await _listener.AcceptTcpClientAsync();
                 _served[ServeAsync(client)] = client;
             }
+            catch (SocketException aborted)
+                when (aborted.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            {
+                // The client left before it was accepted.
+            }
             catch (Exception exception) when (exception is SocketException or InvalidOperationException)
             {
                 return; // The test has finished.

@@ -124,15 +124,22 @@ internal class TcpProxy : IAsyncDisposable
 
     private async Task AcceptAsync(TcpListener listener)
     {
-        try
+        while (true)
         {
-            while (true)
+            try
+            {
                 _ = ServeAsync(await listener.AcceptSocketAsync(_stopping.Token));
-        }
-        catch (Exception exception)
-            when (exception is SocketException or OperationCanceledException or InvalidOperationException)
-        {
-            // The proxy is refusing connections or shutting down.
+            }
+            catch (SocketException aborted)
+                when (aborted.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            {
+                // The node left before it was accepted.
+            }
+            catch (Exception exception)
+                when (exception is SocketException or OperationCanceledException or InvalidOperationException)
+            {
+                return; // The proxy is refusing connections or shutting down.
+            }
         }
     }
 
