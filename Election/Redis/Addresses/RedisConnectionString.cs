@@ -34,6 +34,14 @@ internal sealed class RedisConnectionString
 
     public RedisAddress Address { get; }
 
+    /// <summary>Returns this string, unless the client's version rules it out.</summary>
+    /// <inheritdoc cref="SentinelSupport.Require" path="/exception"/>
+    public RedisConnectionString RequireSupport()
+    {
+        SentinelSupport.Require(_options);
+        return this;
+    }
+
     /// <summary>Returns new options for a client, without the hosts that cannot exist.</summary>
     /// <exception cref="StoreUnavailableException">The string names no server that could be reached.</exception>
     public ConfigurationOptions CreateOptions()

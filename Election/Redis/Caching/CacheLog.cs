@@ -30,8 +30,8 @@ internal static partial class CacheLog
 
     [LoggerMessage(126, LogLevel.Warning,
         "Election '{Election}': the cache '{Cache}' can return to an older value after a failover, because its " +
-        "client's connection to the Sentinels is inaccessible. Give it an unwrapped client, and if it has one, " +
-        "update AspireElection.Redis")]
+        "client's connection to the Sentinels is inaccessible. Give it the unwrapped result of " +
+        "ConnectionMultiplexer.Connect")]
     public static partial void SentinelsInaccessible(ILogger logger, string election, string cache);
 
     [LoggerMessage(127, LogLevel.Warning,

@@ -36,7 +36,8 @@ internal sealed class ClientCheck(IConnectionMultiplexer connection)
         {
             candidacy.ReportLimitation(
                 "the client's connection to the Sentinels is inaccessible, so a planned failover can elect two " +
-                $"leaders; {Remedy}");
+                "leaders; pass the unwrapped result of ConnectionMultiplexer.Connect or a connection string to " +
+                "UseRedis");
         }
         else if (_lacksOptions && candidacy.LeaseDuration < LongLease)
         {

@@ -21,13 +21,19 @@ internal static class ClientInternals
     private static readonly FieldInfo? SlotMap =
         Type.GetType(SelectionStrategy)?.GetField("map", BindingFlags.Instance | BindingFlags.NonPublic);
 
+    private static readonly FieldInfo? SentinelConnection =
+        typeof(ConnectionMultiplexer).GetField("sentinelConnection", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    /// <summary>Whether this version has the member that <see cref="Sentinels"/> reads.</summary>
+    public static bool CanReadSentinels => SentinelConnection?.FieldType == typeof(ConnectionMultiplexer);
+
     /// <summary>The options instance that the client reads while it runs; null if it is inaccessible.</summary>
     public static ConfigurationOptions? LiveOptions(this IConnectionMultiplexer connection) =>
         Read(connection, static client => RawConfig(client));
 
     /// <summary>The client's connection to the Sentinels; null unless it connected with a service name.</summary>
     public static ConnectionMultiplexer? Sentinels(this IConnectionMultiplexer connection) =>
-        Read(connection, static client => SentinelConnection(client));
+        Read(connection, static client => SentinelConnection?.GetValue(client) as ConnectionMultiplexer);
 
     /// <summary>Whether the client uses Sentinel, but its connection to the Sentinels is inaccessible.</summary>
     public static bool HidesSentinels(this IConnectionMultiplexer connection) =>
@@ -141,9 +147,6 @@ internal static class ClientInternals
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RawConfig")]
     private static extern ConfigurationOptions RawConfig(ConnectionMultiplexer client);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "sentinelConnection")]
-    private static extern ref ConnectionMultiplexer? SentinelConnection(ConnectionMultiplexer client);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CertificateValidationCallback")]
     private static extern RemoteCertificateValidationCallback? ValidationCallback(ConfigurationOptions options);

@@ -15,6 +15,8 @@ namespace AspireElection.Stores.Redis;
 internal sealed class NamedClient(
     RedisConnectionString connectionString, Func<IConnectionMultiplexer>? findHostClient = null) : IAsyncDisposable
 {
+    // The check fails the host's start, whereas the client connects only later.
+    private readonly RedisConnectionString _connectionString = connectionString.RequireSupport();
     private readonly Lock _lock = new();
     private IConnectionMultiplexer? _client;
     private IConnectionMultiplexer? _hostClient;
@@ -45,7 +47,7 @@ internal sealed class NamedClient(
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
     public IConnectionMultiplexer Connect()
     {
-        var options = connectionString.CreateOptions();
+        var options = _connectionString.CreateOptions();
         var mayUseHostClient = findHostClient is not null && string.IsNullOrEmpty(options.Password);
         // Otherwise a refused login may return a client that keeps reconnecting, which is the default on Azure.
         options.AbortOnConnectFail |= mayUseHostClient;
@@ -60,7 +62,7 @@ internal sealed class NamedClient(
         }
         catch (RedisConnectionException exception)
         {
-            var error = RedisErrors.ForConnect(exception, connectionString.Address, options, Diagnose(options));
+            var error = RedisErrors.ForConnect(exception, _connectionString.Address, options, Diagnose(options));
             if (!mayUseHostClient || !error.IsDenied || (findHostClient!() is var host && !IsFor(host, options)))
             {
                 _refusal = error.IsDenied && options.EndPoints.Count == 1 ? error : null;
@@ -80,7 +82,7 @@ internal sealed class NamedClient(
     private ConnectionMultiplexer CreateClient(ConfigurationOptions options)
     {
         var client = ConnectionMultiplexer.Connect(options.Clone());
-        connectionString.Address.AttachTo(client);
+        _connectionString.Address.AttachTo(client);
         return client;
     }
 

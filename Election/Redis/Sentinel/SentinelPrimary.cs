@@ -36,10 +36,15 @@ internal sealed class SentinelPrimary
     /// <summary>
     /// The primary resolver that all stores and caches of a Redis client share; null if it does not use Sentinel.
     /// </summary>
-    public static SentinelPrimary? For(IConnectionMultiplexer connection, TimeProvider clock) =>
-        connection.Sentinels() is { } sentinels && connection.CopyOptions().ServiceName is { } service
+    /// <exception cref="StoreUnavailableException">This version of the client cannot be used with Sentinel.</exception>
+    public static SentinelPrimary? For(IConnectionMultiplexer connection, TimeProvider clock)
+    {
+        var options = connection.CopyOptions();
+        SentinelSupport.Require(options);
+        return connection.Sentinels() is { } sentinels && options.ServiceName is { } service
             ? Shared.GetValue(connection, c => new(c, new SentinelPoll(sentinels, service, clock), clock))
             : null;
+    }
 
     /// <exception cref="StoreUnavailableException">A failover is in progress. The request may have run.</exception>
     public async Task<T> RunAsync<T>(Func<RedisTarget, Task<T>> request, string keyPrefix)

@@ -85,10 +85,11 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
     private static Connection Connect(RedisLocation location, string election, string name, ILogger logger)
     {
         var client = location.Connect();
+        var sentinel = SentinelPrimary.For(client, BootClock.Instance);
         if (client.HidesSentinels())
             CacheLog.SentinelsInaccessible(logger, election, name);
 
-        return new Connection(client, SentinelPrimary.For(client, BootClock.Instance));
+        return new Connection(client, sentinel);
     }
 
     private static void WatchReconnects(IConnectionMultiplexer client, Action onReconnected, CancellationToken stopping)
