@@ -6,8 +6,6 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Converts libpq's parameters to the Npgsql settings that have the same effect.</summary>
 internal static class LibpqParameters
 {
-    private const string GssEncryption = "GSS Encryption Mode";
-
     private static readonly Dictionary<string, string> KeywordNames = new(StringComparer.OrdinalIgnoreCase)
     {
         ["host"] = "Host",
@@ -21,6 +19,7 @@ internal static class LibpqParameters
         ["sslkey"] = "SSL Key",
         ["sslpassword"] = "SSL Password",
         ["sslnegotiation"] = "SSL Negotiation",
+        ["gssencmode"] = "GSS Encryption Mode",
         ["channel_binding"] = "Channel Binding",
         ["krbsrvname"] = "Kerberos Service Name",
         ["connect_timeout"] = "Timeout",
@@ -44,16 +43,16 @@ internal static class LibpqParameters
         "pool_timeout", "uselibpqcompat",
     };
 
-    /// <summary>The parameters whose meaning depends on others, or on Npgsql's version.</summary>
+    /// <summary>The parameters whose meaning depends on others.</summary>
     private static readonly HashSet<string> ConvertedKeywords =
-        new(StringComparer.OrdinalIgnoreCase) { "port", "ssl", "sslmode", "gssencmode" };
+        new(StringComparer.OrdinalIgnoreCase) { "port", "ssl", "sslmode" };
 
     public static bool IsKnown(string keyword) =>
         KeywordNames.ContainsKey(keyword) || IgnoredKeywords.Contains(keyword) || ConvertedKeywords.Contains(keyword);
 
     /// <exception cref="FormatException">A parameter is unknown or invalid. Do not show the message.</exception>
     /// <exception cref="ArgumentException">Npgsql rejects a value. Do not show the message.</exception>
-    public static ConvertedSettings Convert(IEnumerable<KeyValuePair<string, string>> parameters)
+    public static NpgsqlConnectionStringBuilder Convert(IEnumerable<KeyValuePair<string, string>> parameters)
     {
         var settings = new NpgsqlConnectionStringBuilder();
         var others = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -72,17 +71,13 @@ internal static class LibpqParameters
         }
 
         SetPorts(settings, others.GetValueOrDefault("port", "").Split(','));
-        // The root is found first, because setting the mode erases "system".
-        var root = RootCertificate.Find(settings.RootCertificate);
         var sslMode = ApplySslFlag(others.GetValueOrDefault("ssl"), others.GetValueOrDefault("sslmode"));
-        SetSslMode(settings, sslMode, hasRoot: root is not null);
-        SetGssEncryption(settings, others.GetValueOrDefault("gssencmode"));
+        SetSslMode(settings, sslMode, hasRoot: RootCertificate.Find(settings.RootCertificate) is not null);
         // Npgsql rejects this setting for a single host, and the store checks by itself that the server is a primary.
         if (settings.Host?.Contains(',') != true)
             settings.TargetSessionAttributes = null;
 
-        var verifiesIssuer = settings.SslMode is SslMode.VerifyCA or SslMode.VerifyFull;
-        return new(settings, RootFile: verifiesIssuer && root != RootCertificate.SystemIssuers ? root : null);
+        return settings;
     }
 
     private static void SetPorts(NpgsqlConnectionStringBuilder settings, string[] ports)
@@ -146,13 +141,5 @@ internal static class LibpqParameters
 
         if (mode is not null)
             settings.SslMode = mode.Value;
-    }
-
-    /// <summary>Npgsql 9 has no GSS encryption, which matters only if it is required.</summary>
-    private static void SetGssEncryption(NpgsqlConnectionStringBuilder settings, string? mode)
-    {
-        var isOptional = mode is null or "disable" or "prefer";
-        if (!isOptional || settings.ContainsKey(GssEncryption))
-            settings[GssEncryption] = mode;
     }
 }

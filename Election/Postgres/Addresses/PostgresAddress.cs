@@ -23,7 +23,7 @@ internal static class PostgresAddress
     public static string? PoolName(NpgsqlConnectionStringBuilder settings) =>
         IsDoubtful(settings) || settings.SslPassword is not null ? Hidden : null;
 
-    /// <summary>With <c>Persist Security Info</c>, Npgsql 9 puts the password into spans and metrics.</summary>
+    /// <summary>With <c>Persist Security Info</c>, Npgsql before 10.0.2 puts the password into telemetry.</summary>
     public static void StopPersistingPassword(NpgsqlConnectionStringBuilder settings)
     {
         if (settings.PersistSecurityInfo)

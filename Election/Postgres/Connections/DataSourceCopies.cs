@@ -10,8 +10,9 @@ namespace AspireElection.Stores.Postgres;
 /// <remarks>
 /// Npgsql's public <see cref="NpgsqlConnection.CloneWithAsync"/> drops root certificates, connection initializers and
 /// Kerberos options, and no public API exposes them, so they are copied by reflection. If a later Npgsql lacks one of
-/// the members, cloning is used instead. Type mappings and loggers are deliberately not copied: the store needs arrays
-/// even if the application's data source has none, and must not log every renewal as a command.
+/// the members, cloning is used instead, unless the server's certificate is verified. Type mappings and loggers are
+/// deliberately not copied: the store needs arrays even if the application's data source has none, and must not log
+/// every renewal as a command.
 /// </remarks>
 /// <param name="source">Returns the application's data source, which is final before the first connection.</param>
 /// <param name="runsInitializer">Whether new connections run the data source's physical connection initializer.</param>
@@ -47,7 +48,16 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
     public static string? Limitation => CanCopy
         ? null
         : "the store cannot read the settings of this Npgsql version's data source, so its sessions lack the data " +
-            "source's root certificates, connection initializer and Kerberos options; update AspireElection.Postgres";
+            "source's connection initializer and Kerberos options; update AspireElection.Postgres";
+
+    /// <summary>
+    /// Why no connection may be opened, or null. A clone would trust the system's issuers in place of the data source's
+    /// root certificates, and no public API shows whether it has any.
+    /// </summary>
+    public string? Refusal => CanCopy || !RootCertificate.IsVerified(CreateSettings())
+        ? null
+        : "the settings of this Npgsql version's data source are inaccessible, so connections would lack its root " +
+            "certificates; update AspireElection.Postgres, or return to the earlier version of Npgsql";
 
     public NpgsqlDataSource Source => source();
 
@@ -106,6 +116,9 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
 
     private async Task<NpgsqlConnection> CreateAsync(string connectionString, CancellationToken cancellationToken)
     {
+        if (Refusal is { } refusal)
+            throw new UnsuitableServerException(refusal);
+
         if (!CanCopy)
         {
             await using var template = Source.CreateConnection();
@@ -131,9 +144,12 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
             if (_copies.TryGetValue(connectionString, out var copy))
                 return copy;
             var name = PostgresAddress.PoolName(CreateSettings());
-            copy = new NpgsqlDataSourceBuilder(connectionString) { Name = name }.Build();
+            var builder = new NpgsqlDataSourceBuilder(connectionString) { Name = name };
+            RootCertificate.Configure(builder);
+            copy = builder.Build();
+            // The copy keeps its TLS callback only if the application's data source has none.
             foreach (var field in runsInitializer ? Security.Concat(Initializers) : Security)
-                field!.SetValue(copy, field.GetValue(Source));
+                field!.SetValue(copy, field.GetValue(Source) ?? field.GetValue(copy));
             return _copies[connectionString] = copy;
         }
     }

@@ -16,7 +16,6 @@ internal sealed class StoreConnections : IDisposable
 
     private const int PooledTimeoutSeconds = 30;
     private const string Pool = "pool";
-    private const string FailedStatement = "Include Failed Batched Command";
 
     private readonly DataSourceChoice _login;
     private readonly DataSourceCopies _copies;
@@ -24,10 +23,14 @@ internal sealed class StoreConnections : IDisposable
     private readonly TimeProvider _clock;
     private long _endSessionAt;
 
+    /// <exception cref="StoreUnavailableException">This Npgsql version would drop a root certificate.</exception>
     public StoreConnections(DataSourceChoice login, PostgresErrors errors, TimeProvider clock)
     {
         _login = login;
         _copies = new DataSourceCopies(() => login.Current);
+        if (_copies.Refusal is { } refusal)
+            throw errors.Unsuitable(refusal);
+
         _locator = new PrimaryLocator(_copies, errors, clock);
         _clock = clock;
     }
@@ -75,9 +78,7 @@ internal sealed class StoreConnections : IDisposable
             // A canceled statement ends its session without waiting for a server that may hang.
             settings.CancellationTimeout = -1;
             settings.MaxAutoPrepare = 0;
-            // Npgsql 10 reports which statement of a batch failed only on request.
-            if (settings.ContainsKey(FailedStatement))
-                settings[FailedStatement] = true;
+            settings.IncludeFailedBatchedCommand = true;
         }
     }
 

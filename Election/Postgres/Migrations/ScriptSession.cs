@@ -73,7 +73,7 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
         }
         catch (PostgresException refused)
         {
-            // Npgsql 10 omits the failed command from the exception by default. A command gets its type on completion.
+            // Npgsql omits the failed command from the exception by default. A command gets its type on completion.
             var failed = commands.FindIndex(command => command.StatementType == StatementType.Unknown);
             throw SqlFileErrors.Refused(script, refused, statements.ElementAtOrDefault(failed));
         }
@@ -94,14 +94,7 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
     private async Task ImportRowsAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
         Activity.Current = fileSpan;
-        // Npgsql 10 changed the return type of BeginTextImportAsync, so a direct call would bind to only one of the
-        // supported versions.
-        var begin = typeof(NpgsqlConnection).GetMethod(
-            nameof(NpgsqlConnection.BeginTextImportAsync), [typeof(string), typeof(CancellationToken)])!;
-        var started =
-            begin.CreateDelegate<Func<string, CancellationToken, Task>>(connection)(statement.Text, cancellationToken);
-        await using var rows =
-            started is Task<TextWriter> untyped ? await untyped : await (Task<NpgsqlCopyTextWriter>)started;
+        await using var rows = await connection.BeginTextImportAsync(statement.Text, cancellationToken);
         // Disposing the writer completes the COPY, so the write is not cancelable: a partial set of rows would be
         // imported.
         await rows.WriteAsync(statement.CopyData.AsMemory(), CancellationToken.None);

@@ -47,9 +47,8 @@ internal sealed class FencedImport(NpgsqlDataSource database, string? fence, str
             return;
 
         command.CommandText = "SELECT repeat('x', 1000) FROM generate_series(1, 100000)";
-        // Npgsql 10 changed the return type of BeginTextImportAsync.
         await using IAsyncDisposable rows = transfer == "copy"
-            ? (TextWriter)await ((dynamic)connection).BeginTextImportAsync("COPY orders FROM STDIN", stopping)
+            ? await ((NpgsqlConnection)connection).BeginTextImportAsync("COPY orders FROM STDIN", stopping)
             : await command.ExecuteReaderAsync(stopping);
         Console.WriteLine("transferring");
         await Task.Delay(Timeout.Infinite, stopping);

@@ -26,7 +26,7 @@ public sealed partial class PackageTests(PackageFeed feed)
         await Command.SucceedAsync("dotnet", ["build", folder, "-v", "q", "-o", $"{folder}/built"]);
         var restored = await File.ReadAllTextAsync($"{folder}/obj/project.assets.json");
         Assert.Contains("\"StackExchange.Redis/2.", restored, StringComparison.Ordinal);
-        Assert.Contains("\"Npgsql/9.", restored, StringComparison.Ordinal);
+        Assert.Contains("\"Npgsql/10.0.0", restored, StringComparison.Ordinal);
 
         await starting;
         await using var running = new WorkerProcess(

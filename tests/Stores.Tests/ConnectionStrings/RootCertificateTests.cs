@@ -1,5 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using AspireElection.FaultNodes;
+using AspireElection.Stores;
+using AspireElection.Stores.Postgres;
 using AspireElection.Tests.Servers;
 using Npgsql;
 
@@ -7,19 +9,18 @@ namespace AspireElection.Tests.ConnectionStrings;
 
 /// <summary>
 /// Connects to a server whose certificate comes from an intermediate issuer under the root PUBLIC. The application is a
-/// separate process, whose system trusts that root. PRIVATE is another root, and BUNDLE has both.
+/// separate process, whose system trusts that root by default. PRIVATE is another root, and BUNDLE has both.
 /// </summary>
 public sealed class RootCertificateTests(RootCertificateTests.PublicServer server)
     : IClassFixture<RootCertificateTests.PublicServer>
 {
-    private static bool IsNpgsql9 => typeof(NpgsqlConnection).Assembly.GetName().Version!.Major == 9;
-
     [Theory]
     [InlineData("sslmode=verify-ca&sslrootcert=PRIVATE", null, null)]
     [InlineData("sslmode=verify-full&sslrootcert=PRIVATE", "system", null)]
     [InlineData("sslmode=require sslrootcert=PRIVATE", null, null)]
     [InlineData("sslmode=require", "PRIVATE", "PUBLIC")]
     [InlineData("sslmode=verify-ca", null, "PRIVATE")]
+    [InlineData("SSL Mode=VerifyCA;Root Certificate=PRIVATE", null, null)]
     public async Task The_store_and_SQL_files_refuse_an_issuer_that_only_the_system_trusts(
         string parameters, string? variable, string? defaultFile)
     {
@@ -50,49 +51,90 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
 
     /// <summary>Behind a firewall, each download would delay a login until it times out.</summary>
     [Theory]
-    [InlineData("PUBLIC")]
-    [InlineData("BUNDLE")]
-    public async Task A_root_in_a_PEM_file_is_not_downloaded(string file) =>
-        Assert.Equal(0, await CountDownloadsAsync(file));
-
-    /// <summary>Npgsql 10 reads every file that is not PEM as PFX.</summary>
-    [Fact]
-    public async Task A_root_in_a_DER_file_is_not_downloaded_but_only_Npgsql_9_accepts_it()
+    [InlineData("sslmode=verify-full&sslrootcert=PUBLIC", null, null)]
+    [InlineData("sslmode=verify-full&sslrootcert=PUBLIC.pfx", null, null)]
+    [InlineData("sslmode=require sslrootcert=BUNDLE", null, null)]
+    [InlineData("SSL Mode=VerifyCA;Root Certificate=PUBLIC", null, null)]
+    [InlineData("SSL Mode=VerifyFull;", "PUBLIC", null)]
+    [InlineData("SSL Mode=VerifyFull;", null, "BUNDLE")]
+    [InlineData("sslmode=verify-full", "PUBLIC", null)]
+    [InlineData("sslmode=require", null, null)]
+    [InlineData("SSL Mode=Prefer;", null, null)]
+    public async Task A_root_that_the_system_does_not_trust_is_not_downloaded(
+        string parameters, string? variable, string? defaultFile)
     {
         var before = server.Downloads;
 
-        var outcome = await MigrateAsync("postgres", "sslmode=verify-full&sslrootcert=PUBLIC.der", null, null);
+        var outcome = await MigrateAsync("postgres", parameters, variable, defaultFile, systemRoot: "PRIVATE");
 
-        Assert.Contains(IsNpgsql9 ? MigrateCommand.Migrated : "handshake", outcome);
+        Assert.Equal(MigrateCommand.Migrated, outcome);
         Assert.Equal(before, server.Downloads);
     }
 
     [Fact]
-    public async Task A_root_in_a_PFX_file_is_accepted_although_Npgsql_9_tries_to_download_it() =>
-        Assert.Equal(IsNpgsql9, await CountDownloadsAsync("PUBLIC.pfx") > 0);
-
-    /// <summary>Npgsql 10 trusts only the file that it finds, and takes "system" for the name of one.</summary>
-    [Theory]
-    [InlineData("sslmode=verify-full", "system", null)]
-    [InlineData("sslrootcert=system", null, "PRIVATE")]
-    [InlineData("SSL Mode=VerifyFull;Root Certificate=PRIVATE", null, null)]
-    public async Task The_driver_decides_for_the_system_root_and_for_its_own_format(
-        string parameters, string? variable, string? defaultFile)
-    {
-        var outcome = await MigrateAsync("postgres", parameters, variable, defaultFile);
-
-        Assert.Matches(IsNpgsql9 ? MigrateCommand.Migrated : "handshake|Could not find file", outcome);
-    }
-
-    private async Task<int> CountDownloadsAsync(string file)
+    public async Task The_store_does_not_download_the_root_file_of_the_applications_data_source()
     {
         var before = server.Downloads;
-        var outcome = await MigrateAsync("postgres", $"sslmode=verify-full&sslrootcert={file}", null, null);
-        Assert.Equal(MigrateCommand.Migrated, outcome);
-        return server.Downloads - before;
+
+        await ReadLedgerAsync(_ => { });
+
+        Assert.Equal(before, server.Downloads);
     }
 
-    private async Task<string> MigrateAsync(string store, string parameters, string? variable, string? defaultFile)
+    [Fact]
+    public async Task A_root_file_adds_no_trust_to_a_data_source_that_has_its_own_root()
+    {
+        using var root = X509CertificateLoader.LoadCertificateFromFile(server.Expand("PRIVATE"));
+
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(
+            () => ReadLedgerAsync(source => source.UseRootCertificate(root)));
+
+        Assert.Contains("handshake", error.Message);
+    }
+
+    [Fact]
+    public async Task The_TLS_callback_of_the_applications_data_source_is_kept()
+    {
+        var wasCalled = false;
+
+        await ReadLedgerAsync(source => source.UseSslClientAuthenticationOptionsCallback(_ => wasCalled = true));
+
+        Assert.True(wasCalled);
+    }
+
+    [Theory]
+    [InlineData("postgres", "sslmode=verify-full&sslrootcert=PUBLIC.der", null)]
+    [InlineData("postgres", "SSL Mode=VerifyCA;", "PUBLIC.der")]
+    [InlineData("memory", "SSL Mode=VerifyCA;Root Certificate=PUBLIC.der", null)]
+    public async Task A_root_in_a_DER_file_is_refused_with_the_command_that_converts_it(
+        string store, string parameters, string? variable)
+    {
+        var error = await MigrateAsync(store, parameters, variable, null);
+
+        Assert.Contains(server.Expand("openssl x509 -inform der -in \"PUBLIC.der\" -out root.pem"), error);
+    }
+
+    /// <summary>Npgsql trusts only the file that it finds, and takes "system" for the name of one.</summary>
+    [Theory]
+    [InlineData("sslmode=verify-full", "system", null, "Could not find file")]
+    [InlineData("sslrootcert=system", null, "PRIVATE", "handshake")]
+    public async Task A_root_in_the_environment_overrides_the_systems_issuers(
+        string parameters, string? variable, string? defaultFile, string expected) =>
+        Assert.Contains(expected, await MigrateAsync("postgres", parameters, variable, defaultFile));
+
+    /// <summary>Uses the store in this process, whose system does not trust the root.</summary>
+    private async Task ReadLedgerAsync(Action<NpgsqlDataSourceBuilder> configure)
+    {
+        var builder = new NpgsqlDataSourceBuilder(
+            server.Expand(CreateConnectionString("SSL Mode=VerifyFull;Root Certificate=PUBLIC")));
+        configure(builder);
+        await using var source = builder.Build();
+        await using var store = new PostgresStore(source);
+        await store.ReadAsync("shop", "key", TestContext.Current.CancellationToken);
+    }
+
+    private async Task<string> MigrateAsync(
+        string store, string parameters, string? variable, string? defaultFile, string systemRoot = "PUBLIC")
     {
         using var home = new LockFolder();
         if (defaultFile is not null)
@@ -103,7 +145,7 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
             "dotnet",
             [application, MigrateCommand.CommandName, store, server.Expand(CreateConnectionString(parameters))],
             ("HOME", home.Path),
-            ("SSL_CERT_FILE", server.Expand("PUBLIC")),
+            ("SSL_CERT_FILE", server.Expand(systemRoot)),
             ("PGSSLROOTCERT", variable is null ? null : server.Expand(variable)));
     }
 

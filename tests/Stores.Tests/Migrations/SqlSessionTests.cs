@@ -247,11 +247,8 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
 
         Assert.Equal(
             ["1.sql: SELECT 1", "2.sql: SELECT 2", "3.sql: SELECT 3"],
-            spans.Where(span => span.Recorded && _database.Equals(TagOf(span, "db.namespace", "db.name")))
-                .Select(span => $"{span.Parent?.DisplayName}: {TagOf(span, "db.query.text", "db.statement")}"));
-
-        static object? TagOf(Activity span, string name, string nameInNpgsql9) =>
-            span.GetTagItem(name) ?? span.GetTagItem(nameInNpgsql9);
+            spans.Where(span => span.Recorded && _database.Equals(span.GetTagItem("db.namespace")))
+                .Select(span => $"{span.Parent?.DisplayName}: {span.GetTagItem("db.query.text")}"));
     }
 
     private static string Expect(string condition) => $"DO $$ BEGIN ASSERT {condition}, $m${condition}$m$; END $$";

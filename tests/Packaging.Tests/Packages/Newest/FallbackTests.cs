@@ -1,5 +1,9 @@
+using System.Diagnostics;
 using System.Text;
+using AspireElection.FaultNodes;
+using AspireElection.Tests.Servers;
 using AspireElection.Tests.Upgrades;
+using AspireElection.UpgradeNode;
 
 namespace AspireElection.Tests.Packages.Newest;
 
@@ -11,7 +15,7 @@ public sealed class FallbackTests : IDisposable
 
     [Theory]
     [InlineData("postgres", "Npgsql", "ReadBytesLeft", "idle sessions")]
-    [InlineData("postgres", "Npgsql", "_passwordProviderAsync", "root certificates")]
+    [InlineData("postgres", "Npgsql", "_passwordProviderAsync", "connection initializer")]
     [InlineData("redis", "StackExchange.Redis", "get_ServerSelectionStrategy", "slot map")]
     [InlineData("redis", "StackExchange.Redis", "get_RawConfig", "update AspireElection.Redis")]
     public async Task A_node_whose_client_lacks_a_member_works_and_warns_once(
@@ -31,7 +35,73 @@ public sealed class FallbackTests : IDisposable
         Assert.Contains(expected, warning, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("VerifyCA")]
+    [InlineData("VerifyFull")]
+    public async Task A_node_that_could_lose_its_root_certificate_does_not_start(string mode)
+    {
+        var build = CopyNode();
+        Rename(Path.Combine(_folder, "Npgsql.dll"), "_passwordProviderAsync");
+        await using var server = new PostgresServer();
+        await server.StartAsync();
+
+        var error = await FailToStartAsync(build, "postgres", $"{server.ConnectionString};SSL Mode={mode}");
+
+        Assert.Contains("root certificates; update AspireElection.Postgres", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_store_refuses_an_existing_client_that_cannot_follow_the_Sentinels()
+    {
+        var build = CopyNode(Command.AssemblyPath("FaultNode"));
+        Rename(Path.Combine(_folder, "StackExchange.Redis.dll"), "sentinelConnection");
+        await using var redis = new SentinelDeployment();
+        await redis.StartAsync();
+
+        var error = await FailToStartAsync(
+            [build.Assembly, CrowdCommand.CommandName, "redis", "shop", "1", "1", "10000"],
+            CrowdCommand.ConnectionVariable,
+            redis.ConnectionString);
+
+        Assert.Contains("old primary after a failover; update AspireElection.Redis", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_that_cannot_follow_the_Sentinels_is_refused_only_with_Sentinel()
+    {
+        var build = CopyNode();
+        Rename(Path.Combine(_folder, "StackExchange.Redis.dll"), "sentinelConnection");
+        await using var redis = new SentinelDeployment();
+        await redis.StartAsync();
+        await using var plain = new MixedCluster("redis");
+
+        var error = await FailToStartAsync(build, "redis", redis.ConnectionString);
+        await plain.StartAsync(build, count: 2);
+
+        Assert.Contains("old primary after a failover; update AspireElection.Redis", error, StringComparison.Ordinal);
+        await plain.UntilBalancedAsync();
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static Task<string> FailToStartAsync(NodeBuild build, string store, string connectionString) =>
+        FailToStartAsync([build.Assembly, "node-1", store], NodeStore.ConnectionStringVariable, connectionString);
+
+    /// <summary>Returns the node's log. A node that has started exits with code 0 when its input ends.</summary>
+    private static async Task<string> FailToStartAsync(string[] arguments, string variable, string connectionString)
+    {
+        using var node = Process.Start(new ProcessStartInfo("dotnet", arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardError = true,
+            Environment = { [variable] = connectionString },
+        })!;
+        node.StandardInput.Close();
+        var log = await node.StandardError.ReadToEndAsync().WaitAsync(MixedCluster.WaitTimeout);
+        await node.WaitForExitAsync();
+        Assert.True(node.ExitCode != 0, $"The node started.\n{log}");
+        return log;
+    }
 
     /// <summary>The assembly still works, because it refers to its own members by token.</summary>
     private static void Rename(string assembly, string member)
@@ -43,9 +113,9 @@ public sealed class FallbackTests : IDisposable
         File.WriteAllBytes(assembly, image);
     }
 
-    private NodeBuild CopyNode()
+    private NodeBuild CopyNode(string? assembly = null)
     {
-        var original = NodeBuild.Current.Assembly;
+        var original = assembly ?? NodeBuild.Current.Assembly;
         foreach (var file in Directory.GetFiles(Path.GetDirectoryName(original)!))
             File.Copy(file, Path.Combine(_folder, Path.GetFileName(file)));
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AspireElection.Tests.Servers;
 
-/// <summary>A certificate authority that publishes no revocation list.</summary>
+/// <summary>A certificate authority whose certificates name no revocation list by default.</summary>
 internal sealed class TestIssuer : IDisposable
 {
     // Unlike a private temporary folder, this one is readable by a server that root starts under another account.
@@ -34,7 +34,7 @@ internal sealed class TestIssuer : IDisposable
     public string TrustSetting => $"SSL_CERT_FILE={CertificateFile}";
 
     /// <summary>Issues a certificate for localhost, and returns a file that holds it and its private key.</summary>
-    public string Issue(bool includesAddress = false)
+    public string Issue(bool includesAddress = false, X509Extension? extension = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
@@ -43,11 +43,28 @@ internal sealed class TestIssuer : IDisposable
         if (includesAddress)
             names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
+        if (extension is not null)
+            request.CertificateExtensions.Add(extension);
 
         using var withKey = Sign(request, key);
         var file = Path.Combine(_folder.FullName, $"{withKey.SerialNumber}.pem");
         File.WriteAllText(file, withKey.ExportPemWithKey());
         return file;
+    }
+
+    /// <summary>Returns a list in PEM that revokes the certificates in the given files.</summary>
+    public string CreateRevocationList(params string[] files)
+    {
+        var list = new CertificateRevocationListBuilder();
+        foreach (var file in files)
+        {
+            using var revoked = X509Certificate2.CreateFromPemFile(file);
+            list.AddEntry(revoked);
+        }
+
+        var signed = list.Build(
+            _certificate, files.Length, _certificate.NotAfter, HashAlgorithmName.SHA256, null, _certificate.NotBefore);
+        return PemEncoding.WriteString("X509 CRL", signed);
     }
 
     public void Dispose()
