@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using AspireElection.FaultNodes;
-using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using AspireElection.Tests.Servers;
 using Npgsql;
