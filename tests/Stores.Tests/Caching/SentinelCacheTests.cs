@@ -41,7 +41,8 @@ public sealed class SentinelCacheTests : RespServerTests
 
         node.Standby = true;
         await Until(() => !node.IsLeader, "the node stops loading");
-        await redis.Primary.SendAsync($"MSET {ValueKey} \"newer\" {ValueKey}:version {long.MaxValue}:1");
+        var laterVersion = $"{long.MaxValue}:1:{long.MaxValue}";
+        await redis.Primary.SendAsync($"MSET {ValueKey} \"newer\" {ValueKey}:version {laterVersion}");
 
         var cache = host.Services.GetRequiredService<WarmCache<string>>();
         await Until(
