@@ -1,0 +1,18 @@
+using AspireElection.Tests.StoredData;
+using AspireElection.Tests.StoredData.Stores;
+
+namespace AspireElection.Tests.Quorum;
+
+[Suite(TestSuite.Smoke)]
+public sealed class QuorumStoredDataTests : IDisposable
+{
+    private readonly QuorumFixtureStore _store = new();
+
+    public static TheoryData<string> Releases => Fixture.ReleasesOf("quorum");
+
+    [Theory, MemberData(nameof(Releases))]
+    public Task Nothing_that_a_release_stored_is_lost_or_repeated(string release) =>
+        FixtureCheck.RunAsync(_store, release);
+
+    public void Dispose() => _store.Dispose();
+}

@@ -1,0 +1,19 @@
+using System.Data.Common;
+using AspireElection.Tests.Servers;
+using MySqlConnector;
+
+namespace AspireElection.Tests.StoredData.Stores;
+
+internal sealed class MariaDbFixtureStore(MariaDbServer server) : SqlFixtureStore
+{
+    public override string Name => "mariadb";
+
+    protected override string ListTables => "SHOW TABLES";
+
+    protected override DbConnection CreateConnection() => new MySqlConnection(server.ConnectionString);
+
+    protected override async Task<IEnumerable<string>> DefineAsync(string table) =>
+        [(string)(await QueryAsync($"SHOW CREATE TABLE {table}"))[0][1]];
+
+    protected override string Quote(string text) => $"'{MySqlHelper.EscapeString(text)}'";
+}
