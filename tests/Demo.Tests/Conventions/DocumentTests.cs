@@ -15,7 +15,7 @@ public sealed partial class DocumentTests
     public static TheoryData<string> Pages =>
     [
         "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "benchmarks/README.md", "samples/README.md",
-        "tests/README.md", .. Manual.Pages,
+        "tests/README.md", "tests/Fixtures/README.md", .. Manual.Pages,
     ];
 
     [Theory]
