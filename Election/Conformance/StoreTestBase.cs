@@ -61,7 +61,8 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
         int priority = 0,
         Action? renewNow = null,
         string? election = null,
-        string? incarnation = null) =>
+        string? incarnation = null,
+        bool failoverOnDisconnect = false) =>
         new(
             election ?? Election,
             new CandidateId(node, incarnation ?? Guid.NewGuid().ToString("N")),
@@ -71,6 +72,7 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
             renewNow)
         {
             RetryPeriod = RetryPeriod ?? default,
+            FailoverOnDisconnect = failoverOnDisconnect,
         };
 
     /// <summary>

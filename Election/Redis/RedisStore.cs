@@ -44,7 +44,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
 
     /// <summary>The capabilities of every Redis store, including one that has not connected yet.</summary>
     internal static StoreCapabilities CommonCapabilities =>
-        new() { DisconnectFailover = DisconnectFailover.OptIn, MaxPartitions = PartitionElections.MaxPartitions };
+        new() { CanFailOverOnDisconnect = true, MaxPartitions = PartitionElections.MaxPartitions };
 
     /// <summary>
     /// Creates a store in the default database of an existing client. The store does not dispose the client.

@@ -1,3 +1,5 @@
+using AspireElection.Stores;
+
 namespace AspireElection;
 
 /// <summary>Derives the options of a candidate that the library runs for a node, such as for a partition.</summary>
@@ -17,9 +19,9 @@ internal static class SideCandidateOptions
             RetryPeriod = times.RetryPeriod,
             DrainLimit = times.DrainLimit,
             FailoverOnProcessExit = failover.OnProcessExit,
-            // True is not inherited. On Redis, a connection reset would interrupt a migration, and each partition would
-            // cost a connection and a thread.
-            FailoverOnDisconnect = failover.OnDisconnect == false ? false : null,
+            // Unless the leases already share a session, each partition would cost a connection and a thread, and a
+            // connection reset would interrupt a migration.
+            FailoverOnDisconnect = failover.OnDisconnect && StoreCapabilities.Of(node.Context.Store).RenewsInSession,
         };
     }
 }

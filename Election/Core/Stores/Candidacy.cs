@@ -77,11 +77,6 @@ public sealed class Candidacy
     /// <summary>See <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
     internal bool FailoverOnDisconnect { get; init; }
 
-    /// <summary>
-    /// Whether an unreleased lease must expire first, even if the store sees that its holder has disconnected.
-    /// </summary>
-    internal bool WaitsForExpiry { get; init; }
-
     /// <summary>Whether this is a request for the lease of a partition or of another side election.</summary>
     internal bool IsForSideElection { get; init; }
 
@@ -195,6 +190,9 @@ public sealed class Candidacy
         // If the grant is still in flight, there is no leadership to end yet, so it must be verified by a renewal.
         RenewNow();
     }
+
+    /// <summary>Reports that the store has a later term. The trust window is closed before this returns.</summary>
+    internal void Superseded(Term term) => _listener?.Superseded(term);
 
     /// <summary>Returns whether this candidate may immediately replace a leader whose connection has closed.</summary>
     internal bool MayReplace(Leader leader) => _listener?.MayReplace(leader) ?? true;

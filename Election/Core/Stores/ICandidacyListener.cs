@@ -9,6 +9,9 @@ internal interface ICandidacyListener
     /// <inheritdoc cref="Candidacy.Disconnected"/>
     void Disconnected(Term term);
 
+    /// <inheritdoc cref="Candidacy.Superseded"/>
+    void Superseded(Term term);
+
     /// <inheritdoc cref="Candidacy.MayReplace"/>
     bool MayReplace(Leader leader);
 

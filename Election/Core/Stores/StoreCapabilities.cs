@@ -8,23 +8,6 @@ internal interface IStoreCapabilities
     StoreCapabilities Capabilities { get; }
 }
 
-/// <summary>How a store reacts when the server sees the leader's connection close.</summary>
-internal enum DisconnectFailover
-{
-    /// <summary>The leader's term continues after a disconnect until its lease expires.</summary>
-    Unsupported,
-
-    /// <summary>
-    /// A disconnect ends the leader's term only if the application has enabled failover on disconnect.
-    /// </summary>
-    OptIn,
-
-    /// <summary>
-    /// A disconnect ends the leader's term unless the application has disabled failover on disconnect.
-    /// </summary>
-    OptOut,
-}
-
 /// <summary>
 /// Renews leases as <see cref="ILeaseStore.RenewAsync"/> does, but blocks the calling thread instead of using the
 /// thread pool. It may overlap with other calls for the same terms.
@@ -49,6 +32,9 @@ internal sealed record StoreCapabilities
     /// <summary>Whether a lease ends with its holder's process, so that followers need not watch the process.</summary>
     public bool LeaseEndsWithProcess { get; init; }
 
+    /// <summary>Whether only the database session that acquired a lease can renew it.</summary>
+    public bool RenewsInSession { get; init; }
+
     /// <summary>
     /// Whether other nodes see only that a database session holds the lease, and not when it was renewed. An observed
     /// expiry is then the time of the read plus the lease duration.
@@ -70,7 +56,8 @@ internal sealed record StoreCapabilities
     /// <summary>Null if every renewal needs the thread pool.</summary>
     public BlockingRenewal? RenewBlocking { get; init; }
 
-    public DisconnectFailover DisconnectFailover { get; init; }
+    /// <summary>Whether the store obeys <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
+    public bool CanFailOverOnDisconnect { get; init; }
 
     /// <summary>Whether the store cannot elect until this node's host accepts connections from its peers.</summary>
     public bool NeedsListener { get; init; }
@@ -108,14 +95,4 @@ internal sealed record StoreCapabilities
     /// the store that it wraps, so it inherits these capabilities through <see cref="ILeaseStore.Kind"/>.
     /// </summary>
     public static void Declare(string kind, StoreCapabilities capabilities) => Declared[kind] = capabilities;
-
-    /// <param name="option">
-    /// The application's <c>FailoverOnDisconnect</c> setting, or null for the store's default.
-    /// </param>
-    public bool FailsOverOnDisconnect(bool? option) => DisconnectFailover switch
-    {
-        DisconnectFailover.OptIn => option ?? false,
-        DisconnectFailover.OptOut => option ?? true,
-        _ => false,
-    };
 }

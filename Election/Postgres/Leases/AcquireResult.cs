@@ -7,7 +7,11 @@ internal abstract record AcquireResult
     /// The lease was acquired. <paramref name="PreviousTermReleased"/> is whether the previous term was released,
     /// or null if that is unknown or there was none.
     /// </summary>
-    public sealed record Acquired(long Token, bool? PreviousTermReleased) : AcquireResult;
+    public sealed record Acquired(long Token, bool? PreviousTermReleased) : AcquireResult
+    {
+        /// <summary>The age of the last renewal of a term that was not released, or null if it is unknown.</summary>
+        public TimeSpan? SinceLastRenewal { get; init; }
+    }
 
     /// <summary>
     /// Another candidate leads, at most until the advisory lock with the key <paramref name="Holder"/> is released.
@@ -21,10 +25,10 @@ internal abstract record AcquireResult
     public sealed record Outranked(int Count, long LastTerm) : AcquireResult;
 
     /// <summary>
-    /// No session holds the lease, but a leader may still trust it for at most <paramref name="Remaining"/>.
-    /// The server was restarted or promoted, or the candidate does not treat a disconnect as the end of a term.
+    /// No session holds the lease, but a leader may still trust it. By the server's clock, it expires after
+    /// <paramref name="Remaining"/>. Whatever that clock does, it expires after <paramref name="MaxRemaining"/>.
     /// </summary>
-    public sealed record Unexpired(string Term, TimeSpan Remaining) : AcquireResult;
+    public sealed record Unexpired(string Term, TimeSpan MaxRemaining, TimeSpan Remaining) : AcquireResult;
 
     /// <summary>The store has lost a term that the candidate has seen.</summary>
     public sealed record TermLost : AcquireResult;
@@ -32,6 +36,9 @@ internal abstract record AcquireResult
     /// <summary>Another session has locked the lease row, or the lease holder's session is terminating.</summary>
     public sealed record Busy : AcquireResult;
 }
+
+/// <summary>The results of one statement in request order, and the server's time in microseconds.</summary>
+internal sealed record AcquireResponse(AcquireResult[] Results, long ServerTime);
 
 /// <summary>A request to acquire a lease.</summary>
 /// <param name="Candidacy">The candidate that requests the lease.</param>

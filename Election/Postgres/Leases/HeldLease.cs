@@ -24,12 +24,15 @@ internal sealed class HeldLease(Candidacy candidacy, long token, long expiresAt)
     /// <summary>Whether the leader released the lease explicitly, as opposed to no longer renewing it.</summary>
     public bool IsReleasedByLeader { get; set; }
 
-    /// <summary>Completes when other candidates can acquire the lease.</summary>
+    /// <summary>Whether the session has released the lease, as opposed to ending before it could.</summary>
+    public bool WasReleasedInSession { get; set; }
+
+    /// <summary>Completes when the session has released the lease or has ended.</summary>
     public Task Released => _released.Task;
 
     public void SetReleased() => _released.TrySetResult();
 
-    /// <summary>Makes the leader step down on this thread, because another node can acquire the lease.</summary>
+    /// <summary>Makes the leader step down on this thread, because its lease can no longer be renewed.</summary>
     public void NotifyLeader()
     {
         try

@@ -21,7 +21,8 @@ internal sealed class HolderWatches(LeaseKeeper keeper, LeaseQueues queues)
     /// </summary>
     public void Reconcile()
     {
-        if (queues.HasProbes)
+        // A queue that waits for a time instead of a holder depends on the notification of a release.
+        if (queues.NextDueAt != long.MaxValue)
             keeper.Listen();
         foreach (var (_, obsolete) in _sessions.Where(s => !queues.ByHolder.ContainsKey(s.Key)))
             obsolete?.Abort();

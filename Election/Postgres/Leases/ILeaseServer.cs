@@ -16,9 +16,12 @@ internal interface ILeaseServer
 
     /// <summary>
     /// Registers <paramref name="onReleased"/> to be called with each election whose lease is released
-    /// by a session that still holds other leases. Notifications can be lost.
+    /// by a session that still holds other leases, or is vacated. Notifications can be lost.
     /// </summary>
     void Listen(Action<string> onReleased);
+
+    /// <summary>Records, without its session, that a term's leader has stopped, and notifies the candidates.</summary>
+    Task VacateAsync(Term term, CancellationToken cancellationToken);
 
     /// <summary>Persists a longer lease duration for the term.</summary>
     Task ExtendLeaseDurationAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken);
@@ -42,10 +45,12 @@ internal interface ILeaseSession : IAsyncDisposable
     void UnblockThread();
 
     /// <summary>
-    /// Acquires the leases that are free and returns the results in request order. Must not be called for a lease that
+    /// Acquires the leases that are free, and records a renewal if there are any. Must not be called for a lease that
     /// this session holds.
     /// </summary>
-    Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests);
+    /// <param name="requests">The leases to acquire.</param>
+    /// <param name="trustedTime">See <see cref="ServerClock.TrustedTime"/>.</param>
+    Task<AcquireResponse> AcquireAsync(IReadOnlyList<AcquireRequest> requests, long trustedTime);
 
     /// <summary>
     /// Releases leases, and ignores those that are already free. If the session holds no other lease, the sessions that
@@ -60,8 +65,8 @@ internal interface ILeaseSession : IAsyncDisposable
     Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections);
 
     /// <summary>
-    /// Renews all of this session's leases with one heartbeat. Returns false if a different server backend, which holds
-    /// none of them, responded.
+    /// Renews all of this session's leases with one heartbeat, which fails unless it can record that. Returns false if
+    /// a different server backend, which holds none of them, responded.
     /// </summary>
     Task<bool> HeartbeatAsync(TimeSpan leaseDuration);
 

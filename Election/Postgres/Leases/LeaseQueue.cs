@@ -47,6 +47,9 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
 
     public bool IsStuck => _busySince is { } since && clock.GetElapsedTime(since) > MaxBusyDuration;
 
+    /// <summary>The term for whose expiry this queue has waited most recently. Empty if there is none.</summary>
+    public string AwaitedTerm => _awaitedExpiry.Term;
+
     public AcquireRequest Request => new(
         First,
         First.OldestAlive(clock).Term,
@@ -71,14 +74,7 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
                     _seenFree = (outranked.LastTerm, clock.GetTimestamp());
                 return _seenFree.Since + (PrioritySlot * outranked.Count).ToTicksOf(clock);
             case AcquireResult.Unexpired unexpired:
-                // Each response gives an upper bound for the same lease's expiry, so a later attempt must not extend
-                // the wait.
-                _awaitedExpiry = (
-                    unexpired.Term,
-                    Math.Min(
-                        clock.After(unexpired.Remaining),
-                        _awaitedExpiry.Term == unexpired.Term ? _awaitedExpiry.Until : long.MaxValue));
-                return _awaitedExpiry.Until;
+                return AwaitExpiry(unexpired);
             case AcquireResult.TermLost:
                 return First.OldestAlive(clock).Until;
             default:
@@ -95,4 +91,14 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
 
     /// <summary>Resets the backoff after the lease has become free.</summary>
     public void ResetBackoff() => (_backoff, _busySince) = (InitialBackoff, null);
+
+    private long AwaitExpiry(AcquireResult.Unexpired unexpired)
+    {
+        // Each response gives an upper bound for the same lease's expiry, so a later attempt must not extend the wait.
+        var earlierBound = _awaitedExpiry.Term == unexpired.Term ? _awaitedExpiry.Until : long.MaxValue;
+        _awaitedExpiry = (unexpired.Term, Math.Min(earlierBound, clock.After(unexpired.MaxRemaining)));
+        // The lease may be vacated in the meantime, and that notification can be lost.
+        var delay = unexpired.Remaining < First.RetryPeriod ? unexpired.Remaining : First.RetryPeriod;
+        return Math.Min(_awaitedExpiry.Until, clock.After(delay));
+    }
 }

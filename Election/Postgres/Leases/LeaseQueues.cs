@@ -26,9 +26,6 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
 
     public long NextDueAt => Math.Min(_probes.NextDueAt, _due.Count == 0 ? long.MaxValue : _due.Values.Min());
 
-    /// <summary>Whether a partition waits for a lease that another session holds.</summary>
-    public bool HasProbes => _probes.NextDueAt != long.MaxValue;
-
     /// <summary>Returns the queues that are due for an attempt to acquire their lease.</summary>
     public List<LeaseQueue> GetDue(int maxCount)
     {
@@ -85,6 +82,8 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
             SinceSessionEnded = acquired.PreviousTermReleased == false && queue.HolderEndedAt is { } ended
                 ? clock.GetElapsedTime(ended)
                 : default,
+            // With failover on disconnect, the previous leader may still be working.
+            SinceLastRenewal = queue.First.FailoverOnDisconnect ? null : acquired.SinceLastRenewal,
         };
         queue.HolderEndedAt = null;
         if (!waiter.TrySetResult(grant))
@@ -97,12 +96,12 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
     {
         var holder = (result as AcquireResult.Held)?.Holder ?? 0;
         OnAttempted(queue, holder);
+        // There is no new term yet to signal the end of the session, so observers would show the lease for too long.
+        if (result is AcquireResult.Unexpired unexpired && unexpired.Term != queue.AwaitedTerm)
+            outbox.Add(queue.Election);
         Schedule(queue, queue.GetNextAttemptAt(result), holder);
         if (result is AcquireResult.Held)
             queue.HolderEndedAt = null;
-        // There is no new term yet to signal the end of the old one, so observers would keep showing the old leader.
-        if (result is AcquireResult.Unexpired && queue.First.WaitsForExpiry)
-            outbox.Add(queue.Election);
         // A session cannot publish anything while it waits for the lease holder, so pending notifications are sent
         // first.
         if (queue.Holder != 0)

@@ -8,7 +8,12 @@ namespace AspireElection.Stores.Postgres;
 /// leases, and publishes waiter changes and lease notifications.
 /// </summary>
 internal sealed class SessionWorker(
-    LeaseQueues queues, HeldLeases held, NotificationOutbox outbox, PostgresErrors errors, TimeProvider clock)
+    LeaseQueues queues,
+    HeldLeases held,
+    NotificationOutbox outbox,
+    PostgresErrors errors,
+    ServerClock serverClock,
+    TimeProvider clock)
 {
     /// <summary>
     /// The maximum number of leases that one statement acquires, which limits how long renewals are delayed.
@@ -82,6 +87,7 @@ internal sealed class SessionWorker(
                 await outbox.FlushAsync(session);
             await session.ReleaseAsync(ended, isLast);
             _failures = 0;
+            ended.ForEach(lease => lease.WasReleasedInSession = true);
         }
         catch (Exception exception)
         {
@@ -106,10 +112,10 @@ internal sealed class SessionWorker(
         var requests = due.ConvertAll(queue => queue.Request);
         // The trust window starts here, because the server keeps the session for at least one lease duration from now.
         var anchor = clock.GetTimestamp();
-        AcquireResult[] results;
+        AcquireResponse response;
         try
         {
-            results = await session.AcquireAsync(requests);
+            response = await session.AcquireAsync(requests, serverClock.TrustedTime);
         }
         catch (Exception exception) when (session.IsOpen && exception is PostgresException or StoreUnavailableException)
         {
@@ -118,15 +124,20 @@ internal sealed class SessionWorker(
             due.ForEach(queue => queues.ScheduleRetry(queue, new AcquireResult.Busy()));
             due.FindAll(queue => queue.IsStuck || !PostgresErrors.IsTransient(exception))
                 .ForEach(queue => queues.Fail(queue, errors.Translate(exception)));
+            // After a switchover, only a new session reaches the server that accepts writes.
+            if (held.IsEmpty && exception is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction })
+                throw;
+
             return;
         }
 
+        serverClock.Record(response.ServerTime, anchor, due[0].First.LeaseDuration);
         for (var i = 0; i < due.Count; i++)
         {
-            if (results[i] is AcquireResult.Acquired acquired)
+            if (response.Results[i] is AcquireResult.Acquired acquired)
                 queues.Grant(due[i], acquired, anchor);
             else
-                RetryOrFail(due[i], results[i]);
+                RetryOrFail(due[i], response.Results[i]);
         }
 
         // This runs before the loop next waits for the pool, because the work of a term may fill it from the start.

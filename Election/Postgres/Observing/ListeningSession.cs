@@ -25,8 +25,12 @@ internal sealed class ListeningSession(
     StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, TimeProvider clock)
     : IListeningSession
 {
+    public const string ChangedChannel = "aspire_election";
+    public const string ReleasedChannel = "aspire_election_free";
+
     /// <summary>Notifies all observers that the leases of the given elections have changed.</summary>
-    public const string NotifyChanged = $"SELECT count(pg_notify('{Channel}', e)::text) FROM unnest($1::text[]) AS e";
+    public const string NotifyChanged =
+        $"SELECT count(pg_notify('{ChangedChannel}', e)::text) FROM unnest($1::text[]) AS e";
 
     /// <summary>
     /// Notifies waiting candidates that the given leases were released, for when no lock release wakes them.
@@ -35,8 +39,6 @@ internal sealed class ListeningSession(
         $"SELECT count(pg_notify('{ReleasedChannel}', e)::text) FROM unnest($1::text[]) AS e";
 
     private const string NotifyChannels = "SELECT count(pg_notify(c, '')::text) FROM unnest($1::text[]) AS c";
-    private const string Channel = "aspire_election";
-    private const string ReleasedChannel = "aspire_election_free";
 
     private DedicatedSession? _session;
 
@@ -61,7 +63,7 @@ internal sealed class ListeningSession(
         Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken)
     {
         _session = await connections.OpenSessionAsync(WaitStatement.MaxDuration, RequestTimeout.Max, cancellationToken);
-        _session.Connection.Notification += (_, e) => (e.Channel == Channel ? onChanged : onReleased)(e.Payload);
+        _session.Connection.Notification += (_, e) => (e.Channel == ChangedChannel ? onChanged : onReleased)(e.Payload);
         await _session.RunAsync(
             () => ListenAsync(_session.Connection, cancellationToken), expected: PrimaryLocator.DefaultProbeDelay);
     }
@@ -93,7 +95,7 @@ internal sealed class ListeningSession(
                 [
                     new($"SET application_name = '{SessionSettings.Name} observer'"),
                     new("SET idle_session_timeout = 0"),
-                    new($"LISTEN {Channel}"),
+                    new($"LISTEN {ChangedChannel}"),
                     new($"LISTEN {ReleasedChannel}"),
                 ],
                 cancellationToken);

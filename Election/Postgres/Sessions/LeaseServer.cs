@@ -35,6 +35,9 @@ internal sealed class LeaseServer(
             THEN set_config('synchronous_commit', 'local', true) END
         """;
 
+    private readonly SharedRequest<Term, string> _vacating =
+        new(pool, terms => [VacateStatement.Create(terms)], row => row.GetString(0), election => election);
+
     public async Task<ILeaseSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
         var leaseDuration = first.LeaseDuration;
@@ -52,6 +55,9 @@ internal sealed class LeaseServer(
     }
 
     public void Listen(Action<string> onReleased) => observation.Listen(onReleased);
+
+    public Task VacateAsync(Term term, CancellationToken cancellationToken) =>
+        _vacating.QueryAsync(term, cancellationToken).AsTask();
 
     public Task ExtendLeaseDurationAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
         pool.RunAsync(
@@ -82,7 +88,8 @@ internal sealed class LeaseServer(
         if (!tables.HasWaitersTable)
             await connection.RunAsync(
                 [new($"CREATE TEMPORARY TABLE {PostgresSchema.WaitersTable}")], cancellationToken);
-        await connection.RunAsync([WaiterRegistry.Sweep(), new(InsertMarker)], cancellationToken);
+        await connection.RunAsync(
+            [WaiterRegistry.Sweep(), RenewalRecords.Sweep(), new(InsertMarker)], cancellationToken);
         var keys = new AdvisoryLockKeys(
             tables.Schema
             ?? throw errors.CreateException(

@@ -87,6 +87,7 @@ internal sealed class WaitStatement(
         // The wait has its own transaction, so that no row stays locked during it.
         await using var batch = connection.Batch(commands, separateTransactions: true);
         batch.Timeout = Sql.Seconds(limit + MaxDuration / 2);
+        var sentAt = clock.GetTimestamp();
         try
         {
             await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
@@ -99,7 +100,7 @@ internal sealed class WaitStatement(
 
             await reader.NextResultAsync(cancellationToken);
             var leases = await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken);
-            leases.ForEach(observation.Report);
+            leases.ForEach(lease => observation.Report(lease, sentAt));
             return !await HasExpiredAsync(reader, cancellationToken);
         }
         catch (PostgresException exception)

@@ -25,7 +25,7 @@ internal sealed class ElectionContender(IElectionStore store, string electionNam
             NodeId = node,
             LeaseDuration = leaseDuration,
             FailoverOnProcessExit = FailoverOnProcessExit,
-            FailoverOnDisconnect = FailoverOnDisconnect ? true : null,
+            FailoverOnDisconnect = FailoverOnDisconnect,
         };
         options.Callbacks.BecameLeader = static _ => ContenderEvents.ReportLeading();
         _candidate = new Candidate(electionName, store, options);

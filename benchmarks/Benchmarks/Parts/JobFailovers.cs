@@ -9,7 +9,7 @@ internal sealed class JobFailovers : IPart
 {
     public string Name => "job-failovers";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(350);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(185);
 
     public async Task MeasureAsync(Run run)
     {
@@ -18,14 +18,11 @@ internal sealed class JobFailovers : IPart
             SettlingTime = TimeSpan.FromSeconds(7),
             Period = Elector.LeaseDuration,
         };
-        // The start of another process distorts milliseconds, but not the seconds for which the other libraries wait.
-        foreach (var electors in (await Elector.ForJobsAsync(run.Servers)).GroupBy(e => e.Name == Names.Own))
+        var electors = await Elector.ForJobsAsync(run.Servers);
+        await contest.RunConcurrentlyAsync(electors.Select(elector => new Pair(elector, Names.Killed)
         {
-            await contest.RunConcurrentlyAsync(electors.Select(elector => new Pair(elector, Names.Killed)
-            {
-                // A job that is killed in every round would wait for its crash backoff.
-                UsesNewElectionPerRound = elector.Name == Names.Own,
-            }));
-        }
+            // A job that is killed in every round would wait for its crash backoff.
+            UsesNewElectionPerRound = elector.Name == Names.Own,
+        }));
     }
 }

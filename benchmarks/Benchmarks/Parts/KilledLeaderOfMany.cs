@@ -15,7 +15,8 @@ internal sealed class KilledLeaderOfMany : IPart
 
     public async Task MeasureAsync(Run run)
     {
-        Elector[] both = [(await Elector.OnPostgresAsync(run.Servers))[0], await Elector.BareLockAsync(run.Servers)];
+        var own = (await Elector.OnPostgresAsync(run.Servers))[0] with { Kind = "connected" };
+        Elector[] both = [own, await Elector.BareLockAsync(run.Servers)];
         // Settle for longer than one retry period, within which each new follower announces its role.
         await new Contest(run, TimeSpan.FromSeconds(50)) { SettlingTime = TimeSpan.FromSeconds(3) }
             .RunInterleavedAsync(

@@ -16,18 +16,11 @@ internal sealed class KilledLeaders : IPart
     public async Task MeasureAsync(Run run)
     {
         Elector[] postgres = [.. await Elector.OnPostgresAsync(run.Servers), await Elector.BareLockAsync(run.Servers)];
-        await CreateContest(TimeSpan.FromSeconds(95))
-            .RunInterleavedAsync(postgres.Select(e => new Pair(e, Names.Killed)));
+        await CreateContest(TimeSpan.FromSeconds(95)).RunInterleavedAsync(
+            [.. EarlyFailovers(postgres[0]), .. postgres.Skip(1).Select(e => new Pair(e, Names.Killed))]);
         var redis = (await Elector.OnRedisAsync(run.Servers))[0];
-        await CreateContest(TimeSpan.FromSeconds(40)).RunInterleavedAsync(
-            new Pair(Elector.OnFiles(run.Servers), Names.Killed),
-            new Pair(redis with { Kind = "neighbour" }, Names.KilledOnSameMachine),
-            // An election fails over on a disconnect at most once per lease duration, so each round uses a new
-            // election.
-            new Pair(
-                redis with { Kind = "connected" },
-                Names.KilledWithDisconnectFailover)
-            { UsesNewElectionPerRound = true });
+        await CreateContest(TimeSpan.FromSeconds(40))
+            .RunInterleavedAsync([new Pair(Elector.OnFiles(run.Servers), Names.Killed), .. EarlyFailovers(redis)]);
 
         Contest CreateContest(TimeSpan timeLimit) => new(run, timeLimit)
         {
@@ -36,4 +29,11 @@ internal sealed class KilledLeaders : IPart
             Period = TimeSpan.FromSeconds(1),
         };
     }
+
+    private static Pair[] EarlyFailovers(Elector own) =>
+    [
+        new(own with { Kind = "neighbour" }, Names.KilledOnSameMachine),
+        // An election on Redis fails over on a disconnect at most once per lease duration.
+        new(own with { Kind = "connected" }, Names.KilledWithDisconnectFailover) { UsesNewElectionPerRound = true },
+    ];
 }

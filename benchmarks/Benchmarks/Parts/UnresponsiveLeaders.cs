@@ -19,6 +19,7 @@ internal sealed class UnresponsiveLeaders : IPart
         Elector[] all =
         [
             .. await Elector.OnRedisAsync(run.Servers),
+            (await Elector.OnPostgresAsync(run.Servers))[0],
             .. await Elector.OnKubernetesAsync(run),
             await Elector.OnEtcdAsync(run.Servers), Elector.OnQuorum(run.Servers),
         ];

@@ -12,9 +12,9 @@ internal sealed record Group(string Store, string[] Others, params (string What,
     private const string MembersReason = "An election tracks its members and its history; a lock has only its key.";
     private const string TermReason =
         "The others only acquire a lock. A new leader also commits its term, which provides the fencing token.";
-    private const string TeardownReason =
-        "Before the lock is free, the system tears down a larger process, " +
-        "and the server ends three sessions instead of one. The new leader then commits its term.";
+    private const string ExpiryReason =
+        "The others take over when the leader's session ends, although a leader that is cut off may still be " +
+        "working. AspireElection waits for the rest of the lease, unless it sees the process exit.";
     private const string JobReason =
         "The next leader acquires the lease and reads the job's state before it runs the job.";
     private const string HeartbeatReason = "A follower sends heartbeats and receives the member list.";
@@ -40,7 +40,9 @@ internal sealed record Group(string Store, string[] Others, params (string What,
             (Names.Memory(Names.Redis), MembersReason)),
         new(Names.Postgres, [Names.Lock, Names.MonitoredLock],
             (Names.Resigned, TermReason),
-            (Names.Killed, TeardownReason),
+            (Names.Killed, ExpiryReason),
+            (Names.KilledWithDisconnectFailover, null),
+            (Names.KilledOnSameMachine, null),
             (
                 Names.Requests,
                 "DistributedLock sends nothing while it waits, so it does not notice a silently dropped connection. " +
@@ -52,11 +54,11 @@ internal sealed record Group(string Store, string[] Others, params (string What,
             (Names.Memory(Names.Postgres), MembersReason)),
         new(Names.Postgres, [Names.BareLock],
             (Names.Resigned, TermReason),
-            (Names.Killed, TeardownReason),
+            (Names.Killed, ExpiryReason),
             (
                 Names.KilledWithManyElections,
                 "One statement acquires 2,000 bare locks and writes nothing. " +
-                "AspireElection commits 2,000 terms and notifies each leader."))
+                "AspireElection, here with `FailoverOnDisconnect`, commits 2,000 terms and notifies each leader."))
         {
             Title = "PostgreSQL, lower bound",
         },

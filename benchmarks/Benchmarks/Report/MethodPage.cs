@@ -57,8 +57,7 @@ internal static class MethodPage
           inside the server for a PostgreSQL lock, and otherwise poll.
         - **Failover** is the time from a SIGKILL of the leader's process until the next leader starts.
           Followers behave as if that process ran on another machine, except in the row for the same machine
-          and with the file store. PostgreSQL sees the connection close; if a whole machine is lost, it also
-          has to wait for the lease to expire. Failover on disconnect has
+          and with the file store. The row for 2,000 elections uses failover on disconnect, which has
           [costs and a weaker guarantee](../docs/reference/guarantees.md#failover-on-disconnect).
         - **Requests** are round trips to the server, including the client library's connection maintenance.
           Kubernetes requests are counted over HTTP/1.1.

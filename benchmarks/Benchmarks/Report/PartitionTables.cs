@@ -16,8 +16,7 @@ internal sealed class PartitionTables(Findings findings)
         - A **join** is timed from the start of the fourth process, and includes the settling time.
         - In the **rolling update**, an old node stops as soon as the host of its replacement has started.
         - The node that **stops or crashes** is the leader, or with DistributedLock the node with the most locks.
-          `FailoverOnProcessExit` is off, as if each node had a separate machine. PostgreSQL still sees the
-          connections close.
+          `FailoverOnProcessExit` is off, as if each node had a separate machine.
         - The **plain election** runs in the same processes. Its leader is killed just after a renewal, because the
           longest gap of many partitions is also that of the lease that was renewed last.
         - **CPU time** and **memory** are those of the most expensive node, with default options, and exclude the

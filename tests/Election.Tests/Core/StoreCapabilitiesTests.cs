@@ -16,9 +16,9 @@ public sealed class StoreCapabilitiesTests
         foreach (var decorator in new IElectionStore[] { new InterceptedStore(store), new Decorator(store) })
         {
             await using var byDefault = new Candidate("jobs", decorator, new ElectionOptions());
-            await using var strict = new Candidate("jobs", decorator, new() { FailoverOnDisconnect = false });
-            Assert.Contains("two leaders are possible", byDefault.Loop.Failover.Guarantee, StringComparison.Ordinal);
-            Assert.Equal(decorator.Promise, strict.Loop.Failover.Guarantee);
+            await using var quick = new Candidate("jobs", decorator, new() { FailoverOnDisconnect = true });
+            Assert.Contains("two leaders are possible", quick.Loop.Failover.Guarantee, StringComparison.Ordinal);
+            Assert.Equal(decorator.Promise, byDefault.Loop.Failover.Guarantee);
         }
     }
 

@@ -29,10 +29,6 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
     [Fact]
-    public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL() =>
-        HistoryRuns.ExploreWithoutFailoverOnDisconnect(10);
-
-    [Fact]
     public void A_seed_replays_the_same_simulated_history_on_any_thread() =>
         HistoryRuns.AssertReplays(mixed: 6, records: 2);
 }

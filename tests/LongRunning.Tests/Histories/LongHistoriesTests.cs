@@ -37,10 +37,6 @@ public sealed class LongHistoriesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_in_many_histories() =>
-        HistoryRuns.ExploreWithoutFailoverOnDisconnect(3000);
-
-    [Fact]
     public void Many_seeds_replay_the_same_simulated_histories_on_any_thread() =>
         HistoryRuns.AssertReplays(mixed: 60, records: 8);
 }

@@ -48,8 +48,8 @@ public sealed class RegressionHistoryTests
     [InlineData(16449, StoreKind.Records)]
     public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store)
     {
-        // These seeds failed without a busy pool, and with one they would replay other histories.
-        var plan = PlanGenerator.Generate((ulong)seed, (StoreKind)store, WorldMutant.None);
+        // These seeds failed without a busy pool and with failover on disconnect, and would replay other histories.
+        var plan = PlanGenerator.Generate((ulong)seed, (StoreKind)store, WorldMutant.None, failsOverOnDisconnect: true);
         var faults = plan.Faults.Where(fault => fault.Kind != FaultKind.BusyPool).ToList();
         Assert.Null(new History(plan with { Faults = faults }).Run()?.Text());
     }

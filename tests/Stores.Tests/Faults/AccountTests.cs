@@ -29,8 +29,8 @@ public sealed class AccountTests
     [InlineData("redis", "disconnect", "expired")]
     [InlineData("postgres", "stop", null)]
     [InlineData("postgres", "kill", "disconnected")]
-    [InlineData("postgres", "freeze", "disconnected")]
-    [InlineData("postgres", "disconnect", "disconnected")]
+    [InlineData("postgres", "freeze", "expired")]
+    [InlineData("postgres", "disconnect", "expired")]
     public async Task All_accounts_of_a_fault_agree_with_what_happened(string store, string fault, string? reason)
     {
         await using var testbed = Testbed.Create(store);

@@ -19,6 +19,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
 
     [Theory, AlsoTimed]
     [InlineData("redis")]
+    [InlineData("postgres")]
     [InlineData("quorum")]
     public Task A_killed_leader_is_replaced_immediately_but_a_killed_successor_only_after_lease_expiry(string store) =>
         KillTwoAsync(store);

@@ -63,12 +63,12 @@ public sealed class FaultsWithFailoverOnDisconnect(StoreCluster cluster)
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>On PostgreSQL without failover on disconnect, no connection fault may cause two leaders.</remarks>
-public sealed class FaultsWithoutFailoverOnDisconnect(StoreCluster cluster)
-    : FaultTests(PostgresTestbed.WithoutFailoverOnDisconnect, cluster)
+/// <remarks>On PostgreSQL, two leaders are allowed from the end of a session until its leader notices.</remarks>
+public sealed class DisconnectFaultsOnPostgres(StoreCluster cluster)
+    : FaultTests(PostgresTestbed.WithFailoverOnDisconnect, cluster)
 {
     public static TheoryData<string> Faults =>
-        ["leader's connection half-open, the server forgot it", PostgresFaults.CutOffAndTerminated];
+        ["leader killed", PostgresFaults.Terminated, PostgresFaults.CutOffAndTerminated];
 
     [Theory, MemberData(nameof(Faults))]
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);

@@ -51,14 +51,16 @@ public sealed class PostgresTimedFaultTests(StoreCluster cluster) : TimedFaultTe
     public Task The_election_stays_safe_and_recovers_in_the_documented_time(string fault) => RunAsync(fault);
 }
 
-/// <remarks>
-/// Without failover on disconnect, leaders never overlap, and recovery takes one lease duration longer.
-/// </remarks>
-public sealed class PostgresExpiryTimedFaultTests(StoreCluster cluster)
-    : TimedFaultTests(PostgresTestbed.WithoutFailoverOnDisconnect, cluster)
+public sealed class PostgresDisconnectTimedFaultTests(StoreCluster cluster)
+    : TimedFaultTests(PostgresTestbed.WithFailoverOnDisconnect, cluster)
 {
     public static TheoryData<string> Faults =>
-        Names([.. Disconnections, FaultTable.Find(PostgresFaults.CutOffAndTerminated)]);
+    [
+        .. Disconnections.Select(fault => fault.Name),
+        PostgresFaults.Terminated,
+        PostgresFaults.CutOffAndTerminated,
+        "busy leader's connection reset",
+    ];
 
     [Theory, MemberData(nameof(Faults))]
     public Task The_election_stays_safe_and_recovers_in_the_documented_time(string fault) => RunAsync(fault);

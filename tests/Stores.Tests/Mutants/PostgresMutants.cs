@@ -13,7 +13,7 @@ internal static class PostgresMutants
         "A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token";
 
     private static readonly DetectingTest BackendCrashTest =
-        new(typeof(RecoveryTests), "After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire", [false]);
+        new(typeof(RecoveryTests), "After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire", [true]);
 
     /// <summary>The mutants that make a test hang, and so are detected only when its timeout expires.</summary>
     public static IReadOnlyList<StoreMutant> Hanging { get; } =
@@ -29,11 +29,19 @@ internal static class PostgresMutants
             SessionTest("The_server_ends_an_unresponsive_session_after_the_lease_duration")),
         new(
             new(
+                "a vacated term must still expire",
+                "a leader that has noticed the end of its session cannot hand over",
+                new Edit(Acquire, "AND backend_pid <> 0", "")),
+            DisconnectTest(
+                "A_leader_whose_session_ended_hands_over_when_its_work_has_ended_and_logs_no_second_leader")),
+        new(
+            new(
                 "a promotion is not detected",
                 "the promoted server has the term's row but not its lock",
                 new Edit(Acquire, "concat({ServerStart}::text, mark)", "left({ServerStart}::text, 0)")),
             new DetectingTest(
-                typeof(RecoveryTests), "After_a_standby_promotion_the_next_term_waits_for_lease_expiry")),
+                typeof(RecoveryTests),
+                "After_a_standby_promotion_the_next_term_waits_even_for_a_released_lease_to_expire")),
         new(
             new(
                 "an unrenewed lease on a shared session never expires",
@@ -90,6 +98,39 @@ internal static class PostgresMutants
             BackendCrashTest),
         new(
             new(
+                "a lease ends with its session",
+                "a partitioned leader keeps working beside its successor",
+                new Edit(Acquire, "THEN 'unexpired'", "AND false THEN 'unexpired'")),
+            DisconnectTest("A_successor_waits_only_for_the_rest_of_the_lease_of_an_ended_session")),
+        new(
+            new(
+                "a heartbeat records no renewal",
+                "a successor counts the lease from the start of the term",
+                new Edit("Postgres/Sessions/LeaseSession.cs", "\"pg_backend_pid() = $2\"", "\"false\"")),
+            DisconnectTest("A_lease_counts_from_its_last_renewal_after_its_session_has_ended")),
+        new(
+            new(
+                "another server is trusted to have the last renewal",
+                "a failover loses a renewal on which a partitioned leader relies",
+                new Edit(Acquire, "ELSE 2 * lease_ms END", "ELSE lease_ms END")),
+            DisconnectTest("A_server_that_hides_a_failover_is_not_trusted_to_have_the_last_renewal")),
+        new(
+            new(
+                "a step of the server's clock is trusted",
+                "the last renewal of a partitioned leader appears to have expired",
+                new Edit(Acquire, "backend, trustedTime);", "backend, long.MaxValue);")),
+            DisconnectTest("A_follower_does_not_shorten_a_lease_after_the_servers_clock_has_stepped_forward")),
+        new(
+            new(
+                "any term is vacated",
+                "a late release of an old term ends the wait for a newer one",
+                new Edit(
+                    "Postgres/Sessions/VacateStatement.cs",
+                    "AND (token, node_id, incarnation) = (ended.token, ended.node, ended.incarnation)",
+                    "")),
+            DisconnectTest("A_late_release_of_an_old_term_does_not_end_the_wait_for_a_newer_one")),
+        new(
+            new(
                 "a release is not recorded",
                 "the next leader reports that its predecessor was killed",
                 new Edit(
@@ -101,7 +142,7 @@ internal static class PostgresMutants
             new(
                 "a recorded release is trusted after a crash",
                 "the crash may have lost a later, unflushed term whose leader still trusts its lease",
-                new Edit(Acquire, "(last.mark <> server.mark OR (", "((")),
+                new Edit(Acquire, "(last.mark <> server.mark OR ", "(")),
             RecoveryTest("A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released", false)),
         new(
             new(
@@ -187,10 +228,10 @@ internal static class PostgresMutants
             new(
                 "a lease is reported as held as long as its row exists",
                 "the row of a killed leader remains, so observers show that leader indefinitely",
-                new Edit("Postgres/Observing/LeaseQuery.cs", "row.GetBoolean(8) && !released", "!released")),
+                new Edit("Postgres/Observing/LeaseQuery.cs", "remaining > TimeSpan.Zero && ", "")),
             new DetectingTest(
                 typeof(ObservationTests),
-                "A_leader_whose_session_has_ended_is_no_longer_reported_to_observers")),
+                "A_leader_whose_session_has_ended_is_reported_to_observers_until_its_lease_expires")),
         new(
             new(
                 "the ledger has no fence",
@@ -210,6 +251,8 @@ internal static class PostgresMutants
     ];
 
     private static DetectingTest ConformanceTest(string method) => new(typeof(PostgresConformance), method);
+
+    private static DetectingTest DisconnectTest(string method) => new(typeof(DisconnectTests), method);
 
     private static DetectingTest RecoveryTest(string method, params object[] values) =>
         new(typeof(RecoveryTests), method, values);

@@ -27,7 +27,8 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
             source.CreateCommand("SELECT concat(current_schema(), ' ', current_setting('synchronous_commit'))");
         Assert.Equal(
             $"public {await QueryScalarAsync<string>("SHOW synchronous_commit")}", await settings.ExecuteScalarAsync());
-        Assert.Equal(1, await QueryScalarAsync<long>($"SELECT count(*) FROM {_name}.election_ledger"));
+        Assert.Equal(
+            1, await QueryScalarAsync<long>($"SELECT count(*) FROM {_name}.election_ledger WHERE key = 'key'"));
     }
 
     [Fact]

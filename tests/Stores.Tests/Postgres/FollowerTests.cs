@@ -149,7 +149,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [Fact]
     public async Task A_waiting_candidate_sends_its_heartbeat_with_its_lock_wait_statement()
     {
-        var (store, candidacy) = (CreateStore(), CreateCandidacy("follower"));
+        var (store, candidacy) = (CreateStore(), CreateCandidacy("follower", failoverOnDisconnect: true));
         var leader = await Acquire(CreateStore(), CreateCandidacy("leader"));
         await SendHeartbeatAsync(store, candidacy);
         var lastHeartbeat = await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election);
@@ -167,7 +167,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [InlineData("SELECT FROM node_records FOR UPDATE")]
     public async Task A_waiter_whose_heartbeat_is_blocked_still_waits_and_acquires_the_lease(string lockSql)
     {
-        var (store, candidacy) = (CreateStore(), CreateCandidacy("follower"));
+        var (store, candidacy) = (CreateStore(), CreateCandidacy("follower", failoverOnDisconnect: true));
         await Acquire(CreateStore(), CreateCandidacy("leader"));
         await SendHeartbeatAsync(store, candidacy);
         await using var transaction = await LockAsync(lockSql);

@@ -83,7 +83,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     {
         var store = CreateStore();
         var leader = await Acquire(store, CreateCandidacy("leader"));
-        var waiting = Acquire(store, CreateCandidacy("waiter"));
+        var waiting = Acquire(store, CreateCandidacy("waiter", failoverOnDisconnect: true));
         await UntilWaiting(1);
         await using var transaction = await LockAsync("LOCK TABLE election_terms IN ACCESS EXCLUSIVE MODE");
         var released = store.ReleaseAsync(leader.Term, CancellationToken.None).AsTask();

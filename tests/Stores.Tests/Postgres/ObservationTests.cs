@@ -7,12 +7,15 @@ namespace AspireElection.Tests.Postgres;
 public sealed class ObservationTests(PostgresServer server) : PostgresFacts(server)
 {
     [Fact]
-    public async Task A_leader_whose_session_has_ended_is_no_longer_reported_to_observers()
+    public async Task A_leader_whose_session_has_ended_is_reported_to_observers_until_its_lease_expires()
     {
         var grant = await Acquire(CreateStore(), CreateCandidacy("node-1"));
-        Assert.Equal(grant.Term.Token, (await ObserveOnceAsync()).Leader?.Term);
         await TerminateHolderAsync();
         await UntilSessionIsGone("node-1");
+        Assert.Equal(grant.Term.Token, (await ObserveOnceAsync()).Leader?.Term);
+
+        await AgeRenewalAsync(LongLease);
+
         var seen = await ObserveOnceAsync();
         Assert.Null(seen.Leader);
         Assert.False(seen.Released);

@@ -233,7 +233,9 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         await using var separateStore = new PostgresStore(AsOwner(), Clock) { Schema = "of \"elections\"" };
         var grant = await Acquire(separateStore, CreateCandidacy("node-1"));
         await separateStore.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
-        Assert.Equal(1L, await RunAsOwnerAsync("SELECT count(*) FROM \"of \"\"elections\"\"\".election_ledger"));
+        Assert.Equal(
+            1L,
+            await RunAsOwnerAsync("SELECT count(*) FROM \"of \"\"elections\"\"\".election_ledger WHERE key = 'key'"));
     }
 
     [Theory]

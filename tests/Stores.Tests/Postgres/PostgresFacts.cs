@@ -88,6 +88,13 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
         "(classid::bigint << 32 | objid::bigint) = $1",
         AdvisoryLockKeys.For(Election, "public"));
 
+    /// <summary>Moves the leader's recorded renewal into the past.</summary>
+    protected Task AgeRenewalAsync(TimeSpan time) => QueryScalarAsync<long>(
+        "UPDATE election_ledger SET token = token - $2 WHERE election = '' " +
+        "AND key = (SELECT lock_key::text FROM election_terms WHERE election = $1) RETURNING token",
+        Election,
+        (long)time.TotalMicroseconds);
+
     protected Task<long> CountWaitingAsync() => QueryScalarAsync<long>(CountWaitingSql, Election);
 
     protected Task UntilWaiting(int count) =>

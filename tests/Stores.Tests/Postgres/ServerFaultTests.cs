@@ -91,7 +91,7 @@ public sealed class ServerFaultTests : DedicatedServerFacts
             var first = CreateStore(limited);
             await Acquire(first, CreateCandidacy("node-1"));
             await first.DisposeAsync();
-            await Acquire(CreateStore(limited), CreateCandidacy("node-2"));
+            await Acquire(CreateStore(limited), CreateCandidacy("node-2", failoverOnDisconnect: true));
         }
         finally
         {

@@ -23,7 +23,8 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server)
         var store = CreateStore($"{Server.ConnectionString};{extraSettings}");
         var renewRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         // The candidate waits for longer than any timeout in the connection string.
-        await Acquire(CreateStore(), CreateCandidacy("node-0"));
+        var firstStore = CreateStore();
+        var first = await Acquire(firstStore, CreateCandidacy("node-0"));
         var waiting = Acquire(
             store,
             CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
@@ -33,7 +34,7 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server)
             "application_name = 'AspireElection 0 node-1'"),
             "one wait statement has outlasted the timeouts");
         var released = Clock.GetTimestamp();
-        await TerminateHolderAsync();
+        await firstStore.ReleaseAsync(first.Term, TestCancellation);
         var grant = await waiting;
         AssertLasted(leaseDuration, grant.AnchoredAt, await renewRequested.Task.WaitAsync(WaitTimeout));
         Assert.True(grant.AnchoredAt >= released);

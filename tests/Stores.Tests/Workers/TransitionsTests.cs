@@ -21,6 +21,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     [InlineData("redis", "died")]
     [InlineData("redis", "disconnected")]
     [InlineData("redis", "expired")]
+    [InlineData("postgres", "died")]
     [InlineData("postgres", "disconnected")]
     public async Task A_resignation_and_a_kill_are_recorded_with_their_reason_and_leaderless_time(
         string kind, string reason)

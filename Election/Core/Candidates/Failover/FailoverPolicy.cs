@@ -28,7 +28,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     /// Describes the store's safety guarantee, and adds that two leaders are possible if failover on disconnect is
     /// enabled.
     /// </summary>
-    public string Guarantee => StoreCapabilities.Of(context.Store).FailsOverOnDisconnect(mode.OnDisconnect)
+    public string Guarantee => mode.OnDisconnect && StoreCapabilities.Of(context.Store).CanFailOverOnDisconnect
         ? $"{context.Store.Promise}; two leaders are possible if the server sees a leader's connection close and the " +
             "leader does not (set FailoverOnDisconnect to false to prevent this)"
         : context.Store.Promise;
@@ -85,16 +85,22 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         var wasAbandoned = seen.Previous?.Term == Interlocked.Read(ref _abandonedTerm);
         seen = seen with { WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned };
         seen = seen with { EndReason = GetObservedEnd(seen) };
-        return FailoverRule.Apply(seen, context.Health.HadRealOutage, context.Times.LeaseDuration);
+        return FailoverRule.Apply(seen, context.Health.HadRealOutage, context.Times);
     }
 
     public void Doubt() => context.Node.Doubt();
 
     public void Disconnected(Term term)
     {
-        // A successor is about to lead, so step down on this thread. The leader loop may be waiting for a response.
+        // A successor may be about to lead, so step down on this thread. The leader loop may be waiting for a response.
         if (context.Node.LeaderLoop is { } loop && loop.Leadership.Term == term)
             loop.Renewer.OnDisconnected();
+    }
+
+    public void Superseded(Term term)
+    {
+        if (context.Node.LeaderLoop is { } loop && loop.Leadership.Term == term)
+            loop.Renewer.OnSuperseded();
     }
 
     public bool MayReplace(Leader leader)

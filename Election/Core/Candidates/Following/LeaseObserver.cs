@@ -71,6 +71,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
                 Leaderless = seen.Leaderless ?? Gap(),
                 CutOff = grant.PreviousTermReleased == false,
                 SinceSessionEnded = grant.SinceSessionEnded,
+                SinceLastRenewal = grant.SinceLastRenewal,
                 EndReason = seen.Previous?.Term == _earlyEnd.Term ? _earlyEnd.Reason : null,
                 GrantDuration = Clock.GetElapsedTime(grant.AnchoredAt),
                 LeadingSince = Clock.GetTimestamp(),

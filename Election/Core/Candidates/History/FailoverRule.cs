@@ -8,11 +8,15 @@ internal static class FailoverRule
 {
     /// <param name="seen">What this node observed of the previous term.</param>
     /// <param name="hadOutage">Whether this node has recently had a store outage.</param>
-    /// <param name="leaseDuration">How long the server keeps the session of a leader that does not renew.</param>
-    public static Succession Apply(Succession seen, bool hadOutage, TimeSpan leaseDuration)
+    /// <param name="times">The election's durations.</param>
+    public static Succession Apply(Succession seen, bool hadOutage, ElectionDurations times)
     {
-        var reason = GetReason(seen);
+        var reason = GetReason(seen, times);
         var decided = seen with { FailoverReason = reason, FollowsOutage = hadOutage && reason != "died" };
+        var wasEndObserved = reason is null || seen.EndReason is not null;
+        if (!wasEndObserved && seen.SinceLastRenewal is { } sinceRenewal)
+            return MeasureFromRenewal(decided, sinceRenewal, times);
+
         // A server that was unavailable ends a session late, so that moment says nothing about the leader.
         if (reason != "disconnected" || decided.FollowsOutage)
             return decided;
@@ -26,11 +30,23 @@ internal static class FailoverRule
             FollowsSessionEnd = true,
             Leaderless = seen.SinceSessionEnded,
             IsLowerBound = true,
-            Uncertainty = leaseDuration,
+            Uncertainty = times.LeaseDuration,
         };
     }
 
-    private static string? GetReason(Succession seen)
+    /// <summary>The leader stopped working between its last renewal and the end of its trust window.</summary>
+    private static Succession MeasureFromRenewal(Succession decided, TimeSpan sinceRenewal, ElectionDurations times)
+    {
+        var sinceTrustEnded = sinceRenewal > times.TrustDuration ? sinceRenewal - times.TrustDuration : TimeSpan.Zero;
+        return decided with
+        {
+            Leaderless = sinceTrustEnded,
+            IsLowerBound = true,
+            Uncertainty = sinceRenewal - sinceTrustEnded,
+        };
+    }
+
+    private static string? GetReason(Succession seen, ElectionDurations times)
     {
         if (seen.Previous is null)
             return null;
@@ -40,6 +56,10 @@ internal static class FailoverRule
 
         if (seen.WasHandedOver || seen.Released)
             return null;
+
+        // The server also ends the session of a leader that has stopped renewing, but only after its trust window.
+        if (seen.SinceLastRenewal is { } sinceRenewal)
+            return sinceRenewal - seen.SinceSessionEnded < times.TrustDuration ? "disconnected" : "expired";
 
         return seen.SinceSessionEnded > TimeSpan.Zero ? "disconnected" : "expired";
     }

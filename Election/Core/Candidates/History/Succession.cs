@@ -73,6 +73,9 @@ internal sealed record Succession
     /// <inheritdoc cref="Grant.SinceSessionEnded"/>
     public TimeSpan SinceSessionEnded { get; init; }
 
+    /// <inheritdoc cref="Grant.SinceLastRenewal"/>
+    public TimeSpan? SinceLastRenewal { get; init; }
+
     /// <summary>The time from sending the successful acquire request until leadership started.</summary>
     public TimeSpan GrantDuration { get; init; }
 

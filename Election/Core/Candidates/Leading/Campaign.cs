@@ -204,8 +204,7 @@ internal sealed class Campaign
             RetryPeriod = times.RetryPeriod,
             RenewPeriod = times.RenewPeriod,
             MayRenewBlocking = _context.Backup is { IsEnabled: true },
-            FailoverOnDisconnect = _failover.Mode.OnDisconnect == true,
-            WaitsForExpiry = _failover.Mode.OnDisconnect == false,
+            FailoverOnDisconnect = _failover.Mode.OnDisconnect,
             IsForSideElection = node.Purpose is CandidatePurpose.Migrations or CandidatePurpose.Partition,
         };
         var before = Interlocked.Exchange(ref _candidacy, candidacy);

@@ -32,8 +32,7 @@ internal sealed class LeaseRenewer(
 
     private TimeProvider Clock => context.Clock;
 
-    private bool LeaseEndsWithSession =>
-        StoreCapabilities.Of(context.Store).DisconnectFailover == DisconnectFailover.OptOut;
+    private bool RenewsInSession => StoreCapabilities.Of(context.Store).RenewsInSession;
 
     /// <summary>Makes the next renewal due immediately.</summary>
     public void Doubt()
@@ -106,19 +105,25 @@ internal sealed class LeaseRenewer(
         if (!leadership.IsTrusted)
             return;
 
-        if (LeaseEndsWithSession)
+        if (RenewsInSession)
             StepDownAsLost();
         else
             leadership.End(LossReason.Lost, ReportDisconnect);
     }
 
-    private void StepDownAsLost()
+    /// <summary>Steps down on the calling thread, because the store has a later term.</summary>
+    public void OnSuperseded() => StepDown(ReportLostLease);
+
+    private void StepDownAsLost() =>
+        StepDown(RenewsInSession ? trustLeft => _ = ReportEndedSessionAsync(trustLeft) : ReportLostLease);
+
+    private void StepDown(Action<TimeSpan> report)
     {
         var trustLeft = leadership.TrustLeft;
         leadership.End(LossReason.Lost, reportCause: () =>
         {
             if (trustLeft > TimeSpan.Zero)
-                _ = ReportLostLeaseAsync(trustLeft);
+                report(trustLeft);
         });
     }
 
@@ -149,17 +154,16 @@ internal sealed class LeaseRenewer(
             context.Health.Error);
     }
 
-    /// <summary>A session's lease is also lost when the server stops, which is reported as an outage.</summary>
-    private async Task ReportLostLeaseAsync(TimeSpan trustLeft)
+    /// <summary>A session also ends when the server stops, which is reported as an outage.</summary>
+    private async Task ReportEndedSessionAsync(TimeSpan trustLeft)
     {
-        var election = leadership.Term.Election;
         try
         {
-            if (LeaseEndsWithSession && context.Node.Purpose != CandidatePurpose.Partition)
+            if (context.Node.Purpose != CandidatePurpose.Partition)
             {
                 // The next campaign waits for the caller, which must not wait for the store.
                 await context.Threads.YieldAsync();
-                await context.Store.ListAsync(election, CancellationToken.None)
+                await context.Store.ListAsync(leadership.Term.Election, CancellationToken.None)
                     .WithTimeout(Times.MembershipTimeout, Clock);
             }
         }
@@ -169,7 +173,13 @@ internal sealed class LeaseRenewer(
             return;
         }
 
-        ElectionLog.StoreLostLease(
-            context.Logger, context.Store.Kind, election, leadership.Token, trustLeft.TotalMilliseconds);
+        // Without failover on disconnect, no other node can have begun to lead.
+        if (context.Node.FailsOverOnDisconnect)
+            ReportLostLease(trustLeft);
+        else
+            ReportDisconnect();
     }
+
+    private void ReportLostLease(TimeSpan trustLeft) => ElectionLog.StoreLostLease(
+        context.Logger, context.Store.Kind, leadership.Term.Election, leadership.Token, trustLeft.TotalMilliseconds);
 }

@@ -22,12 +22,18 @@ public abstract class SharedSessionFacts(PostgresServer server) : PostgresFacts(
     /// </summary>
     internal TcpProxy CreateProxy() => DisposeAfterTest(new TcpProxy(Server.Port));
 
+    /// <inheritdoc cref="ElectionOptions.FailoverOnDisconnect"/>
+    protected bool FailoverOnDisconnect { get; set; }
+
     protected string[] Elections(int count) => [.. Enumerable.Range(0, count).Select(n => $"{Election}-{n}")];
 
     protected Candidacy CandidacyFor(string election, string node, TimeSpan? leaseDuration = null, int priority = 0) =>
         new(
             election, new CandidateId(node, Guid.NewGuid().ToString("N")), leaseDuration ?? LongLease, priority, null,
-            () => RenewRequests.TryAdd($"{election} {node}", Clock.GetTimestamp()));
+            () => RenewRequests.TryAdd($"{election} {node}", Clock.GetTimestamp()))
+        {
+            FailoverOnDisconnect = FailoverOnDisconnect,
+        };
 
     /// <summary>
     /// Acquires the leases on the thread pool, because the test's synchronization context would start a thread for each

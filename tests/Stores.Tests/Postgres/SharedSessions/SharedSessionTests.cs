@@ -108,6 +108,8 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedSessionFac
     [Fact, AlsoTimed]
     public async Task A_locked_row_does_not_delay_the_release_of_other_leases()
     {
+        // The lease in the locked row must otherwise expire.
+        FailoverOnDisconnect = true;
         var (one, two, elections) = (CreateStore(), CreateStore(), Elections(10));
         var grants = await AcquireAll(one, elections, "node-1");
         var waiting = elections.Select(e => Acquire(two, CandidacyFor(e, "node-2"))).ToArray();

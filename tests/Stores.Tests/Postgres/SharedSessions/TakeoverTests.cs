@@ -12,6 +12,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Fact]
     public async Task The_leases_of_a_session_that_an_administrator_terminates_fail_over_immediately()
     {
+        FailoverOnDisconnect = true;
         var (one, two, elections) = (CreateStore(), CreateStore(), Elections(50));
         await AcquireAll(one, elections, "node-1");
         var next = AcquireAll(two, elections, "node-2");
@@ -30,6 +31,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Fact, AlsoTimed]
     public async Task The_leases_of_a_killed_process_fail_over_immediately_to_the_highest_ranked_candidate()
     {
+        FailoverOnDisconnect = true;
         var process = CreateProxy();
         var (one, two, three, elections) = (CreateStore(Through(process)), CreateStore(), CreateStore(), Elections(50));
         await AcquireAll(one, elections, "node-1");
@@ -78,6 +80,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Fact]
     public async Task Leases_of_more_holder_sessions_than_a_store_can_watch_are_acquired_by_polling()
     {
+        FailoverOnDisconnect = true;
         var elections = Elections(10);
         foreach (var election in elections)
             await Acquire(CreateStore(), CandidacyFor(election, "node-1"));
@@ -91,6 +94,25 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await QueryScalarAsync<long>(
             "SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
         Print(before, await next);
+    }
+
+    [Fact]
+    public async Task Each_lease_of_an_ended_session_passes_on_only_when_its_leader_has_released_it()
+    {
+        var (one, two, elections) = (CreateStore(), CreateStore(), Elections(50));
+        var grants = await AcquireAll(one, elections, "node-1");
+        var next = elections.Select(e => Acquire(two, CandidacyFor(e, "node-2"))).ToArray();
+        await UntilRegistered(elections);
+        await QueryScalarAsync<long>(
+            "SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
+        await Until(() => RenewRequests.Count == elections.Length, "all leaders are notified");
+
+        await Task.WhenAll(grants.Skip(1).Select(g => one.ReleaseAsync(g.Term, TestCancellation).AsTask()));
+
+        await Task.WhenAll(next.Skip(1));
+        Assert.False(next[0].IsCompleted, "The lease was acquired before its leader had released it.");
+        await one.ReleaseAsync(grants[0].Term, TestCancellation);
+        await next[0];
     }
 
     [Fact]
@@ -116,6 +138,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     [Fact, Suite(TestSuite.Timing)]
     public async Task Five_thousand_leases_of_a_killed_process_fail_over()
     {
+        FailoverOnDisconnect = true;
         var proxy = CreateProxy();
         var (one, two, elections) = (CreateStore(Through(proxy)), CreateStore(), Elections(5000));
         var startedAt = Clock.GetTimestamp();

@@ -67,9 +67,7 @@ internal sealed class FaultInjection
     /// </summary>
     private bool MayMeasureAgain => Timed && !_isRetry;
 
-    private TimeSpan Bound =>
-        _fault.BoundOn(Cluster.Testbed.Store, LeaseDuration) +
-        (Cluster.Testbed.WaitsForExpiry ? LeaseDuration : TimeSpan.Zero);
+    private TimeSpan Bound => _fault.BoundOn(Cluster.Testbed.Store, LeaseDuration);
 
     public static async Task<FaultInjection> CreateAsync(
         Cluster cluster, Fault fault, Random random, bool isRetry = false, bool timed = true) =>

@@ -11,16 +11,23 @@ internal static class PostgresFaults
         "locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = " +
         $"{AdvisoryLockKeys.For(Testbed.Election, "public")}";
 
+    public const string Terminated = "leader's session ended by an administrator";
     public const string CutOffAndTerminated = "leader cut off, and its session ended by an administrator";
 
     public static IEnumerable<Fault> All =>
     [
+        new(Terminated, ["postgres"], (_, _) => RecoveryBounds.Immediate, TerminatedAsync) { Weight = 3 },
         new(
-            "leader's session ended by an administrator",
+            CutOffAndTerminated,
             ["postgres"],
-            (_, _) => RecoveryBounds.Immediate,
-            TerminatedAsync) { Weight = 3 },
-        new(CutOffAndTerminated, ["postgres"], (_, _) => RecoveryBounds.Immediate, CutOffAndTerminatedAsync),
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            CutOffAndTerminatedAsync),
+        new(
+            "renewals blocked by another session's table lock",
+            ["postgres"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            TableLockAsync),
+        new("server read-only", ["postgres"], (_, lease) => RecoveryBounds.ServerRecovery(lease), ReadOnlyAsync),
         new(
             "connection limit reached",
             ["postgres"],
@@ -29,12 +36,12 @@ internal static class PostgresFaults
         new(
             "waiters frozen ahead of a live one",
             ["postgres"],
-            (_, _) => RecoveryBounds.DeadWaiters,
+            (_, lease) => lease + RecoveryBounds.DeadWaiters,
             WaitersFrozenAsync) { KillsLeader = true },
         new(
             "waiters dead ahead of a live one",
             ["postgres"],
-            (_, _) => RecoveryBounds.DeadWaiters,
+            (_, lease) => lease + RecoveryBounds.DeadWaiters,
             WaitersDeadAsync) { KillsLeader = true },
         new(
             "heartbeats blocked by another session's row lock",
@@ -46,22 +53,21 @@ internal static class PostgresFaults
     private static async Task TerminatedAsync(FaultInjection injection)
     {
         var at = await injection.WaitRandomPhaseAsync();
-        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
+        AllowOverlapOnDisconnect(injection, at, injection.SessionEndOverlap);
         await TestbedOf(injection).QueryAsync<long>(
             $"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
         var notifiedBy = (await injection.ExpectNewTermAsync(at)).Start + RecoveryBounds.SessionEndOverlap;
         // As with every other time limit, measured scheduling delay does not count toward the old leader's overlap with
         // its successor.
         await FaultInjection.WaitUntilAsync(notifiedBy);
-        injection.Cluster.Recording.AllowOverlap(
-            at, at + injection.LeaseDuration, injection.SessionEndOverlap + SchedulingDelay.Allowance(at, notifiedBy));
+        AllowOverlapOnDisconnect(
+            injection, at, injection.SessionEndOverlap + SchedulingDelay.Allowance(at, notifiedBy));
     }
 
     private static async Task CutOffAndTerminatedAsync(FaultInjection injection)
     {
         var at = await injection.WaitRandomPhaseAsync();
-        if (injection.Cluster.Testbed.FailsOverOnDisconnect)
-            injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.TrustWindow);
+        AllowOverlapOnDisconnect(injection, at, injection.TrustWindow);
         injection.Leader.Proxy.BlackHole();
         await TestbedOf(injection).QueryAsync<long>(
             $"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
@@ -70,21 +76,58 @@ internal static class PostgresFaults
         injection.Leader.Proxy.Heal();
     }
 
-    private static async Task ConnectionLimitAsync(FaultInjection injection)
+    private static async Task TableLockAsync(FaultInjection injection)
     {
-        var at = RunClock.Now;
-        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
-        await TestbedOf(injection)
-            .QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT 0; SELECT 1");
-        await TestbedOf(injection).QueryAsync<long>(
-            $"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresTestbed.Role}'");
+        await using var connection = await TestbedOf(injection).Admin.OpenConnectionAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+        await using var tableLock = new NpgsqlCommand("LOCK TABLE election_ledger", connection, transaction);
+        await tableLock.ExecuteNonQueryAsync();
+        await ExpectStepDownAndRecoveryAsync(injection, () => transaction.RollbackAsync());
+    }
+
+    private static async Task ReadOnlyAsync(FaultInjection injection)
+    {
+        await SetReadOnlyAsync("on");
+        await ExpectStepDownAndRecoveryAsync(injection, () => SetReadOnlyAsync("off"));
+
+        async Task SetReadOnlyAsync(string value)
+        {
+            var testbed = TestbedOf(injection);
+            await testbed.QueryAsync<object>($"ALTER SYSTEM SET default_transaction_read_only = {value}");
+            await testbed.QueryAsync<bool>("SELECT pg_reload_conf()");
+            await Wait.UntilAsync(
+                async () => await testbed.QueryAsync<string>("SHOW default_transaction_read_only") == value,
+                "the server has applied the setting");
+        }
+    }
+
+    /// <summary>A leader that cannot renew its lease must not outlast its trust window.</summary>
+    private static async Task ExpectStepDownAndRecoveryAsync(FaultInjection injection, Func<Task> acceptWrites)
+    {
         var refused = RunClock.Now;
         await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
         injection.CheckStepDownWithinTrustWindow(refused);
         var lifted = RunClock.Now;
-        await TestbedOf(injection)
-            .QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT -1; SELECT 1");
+        await acceptWrites();
         await injection.ExpectNewTermAsync(lifted);
+    }
+
+    private static void AllowOverlapOnDisconnect(FaultInjection injection, TimeSpan at, TimeSpan maxOverlap)
+    {
+        if (injection.Cluster.Testbed.FailsOverOnDisconnect)
+            injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, maxOverlap);
+    }
+
+    private static async Task ConnectionLimitAsync(FaultInjection injection)
+    {
+        var at = RunClock.Now;
+        AllowOverlapOnDisconnect(injection, at, injection.SessionEndOverlap);
+        await TestbedOf(injection)
+            .QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT 0; SELECT 1");
+        await TestbedOf(injection).QueryAsync<long>(
+            $"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresTestbed.Role}'");
+        await ExpectStepDownAndRecoveryAsync(injection, () => TestbedOf(injection)
+            .QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT -1; SELECT 1"));
     }
 
     private static async Task WaitersFrozenAsync(FaultInjection injection)

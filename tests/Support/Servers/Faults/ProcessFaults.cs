@@ -10,7 +10,7 @@ internal static class ProcessFaults
         new(
             "leader killed",
             Fault.AllStores,
-            (store, lease) => store == "postgres" ? RecoveryBounds.Immediate : RecoveryBounds.LeaseExpiry(lease),
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             KilledAsync) { KillsLeader = true, Weight = 8 },
         new(
             "leader terminated, its job drains for longer than the lease",

@@ -38,7 +38,7 @@ internal static class ThreadPoolFaults
         new(
             "busy leader's connection reset",
             ["postgres"],
-            (_, _) => RecoveryBounds.Immediate,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             BusyAndResetAsync) { NeedsStableTerm = true },
     ];
 
@@ -82,7 +82,7 @@ internal static class ThreadPoolFaults
         await WaitUntilUnblockedAsync(injection, blockedAt);
     }
 
-    /// <summary>The successor leads immediately, so the old leader must not wait for its trust window to end.</summary>
+    /// <summary>With failover on disconnect, the old leader must not wait for its trust window to end.</summary>
     private static async Task BusyAndResetAsync(FaultInjection injection)
     {
         if (await BecomeBusyAsync(injection) is not { } blockedAt)
@@ -90,7 +90,8 @@ internal static class ThreadPoolFaults
 
         var resetAt = RunClock.Now;
         var overlap = injection.Timed ? RecoveryBounds.BusySessionEndOverlap : injection.TrustWindow;
-        injection.Cluster.Recording.AllowOverlap(resetAt, resetAt + injection.LeaseDuration, overlap);
+        if (injection.Cluster.Testbed.FailsOverOnDisconnect)
+            injection.Cluster.Recording.AllowOverlap(resetAt, resetAt + injection.LeaseDuration, overlap);
         injection.Leader.Proxy.Cut();
         await injection.ExpectNewTermAsync(resetAt);
         await WaitForCancellationAsync(injection);

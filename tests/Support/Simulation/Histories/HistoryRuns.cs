@@ -27,16 +27,6 @@ internal static class HistoryRuns
         })];
     }
 
-    public static void ExploreWithoutFailoverOnDisconnect(ulong count)
-    {
-        for (ulong seed = 1; seed <= count; seed++)
-        {
-            var plan = PlanGenerator.Generate(seed, StoreKind.Session, WorldMutant.None) with { WaitsForExpiry = true };
-            if (new History(plan).Run() is { } failure)
-                Assert.Fail(failure.Text());
-        }
-    }
-
     public static void Explore(ITestOutputHelper output, ulong count, StoreKind? onlyStore = null, ulong skip = 0)
     {
         // With the default number of histories, leave one CPU core to the tests that run concurrently and hold real

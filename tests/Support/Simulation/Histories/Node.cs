@@ -261,7 +261,7 @@ internal sealed class Node
             LeaseDuration = _plan.LeaseDuration,
             Margin = _plan.Margin,
             DrainLimit = _plan.DrainLimit,
-            FailoverOnDisconnect = _plan.WaitsForExpiry ? false : null,
+            FailoverOnDisconnect = _plan.FailsOverOnDisconnect,
         };
         if (_plan.Margin is { } margin)
             options.RenewPeriod = (_plan.LeaseDuration - margin) / 2;

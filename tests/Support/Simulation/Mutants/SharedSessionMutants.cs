@@ -28,9 +28,28 @@ internal static class SharedSessionMutants
             "a candidate that has observed a live term acquires the lease anyway",
             new Edit("Core/Stores/Candidacy.cs", "? (oldest.Leader!.Term, oldest.EndsAt)", "? (0, oldest.EndsAt)")),
         new(
-            "no wait after a server restart",
+            "no wait after a session has ended or the server has restarted",
             "the locks are gone, but the previous leaders' trust windows are still open",
-            new Edit(LeaseQueue, "clock.After(unexpired.Remaining)", "clock.GetTimestamp()")),
+            new Edit(LeaseQueue, "clock.After(unexpired.MaxRemaining)", "clock.GetTimestamp()")),
+        new(
+            "a renewal that was not recorded counts",
+            "a successor waits only for the last recorded renewal",
+            new Edit(
+                SessionWorker,
+                "completion.TrySetException(errors.Unavailable(exception))",
+                "completion.TrySetResult(RenewAnswer.Renewed)")),
+        new(
+            "a step of the server's clock is trusted",
+            "the last renewal of a partitioned leader appears to have expired",
+            new Edit(SessionWorker, "serverClock.TrustedTime", "long.MaxValue")),
+        new(
+            "a step of the server's clock is trusted once it has been seen",
+            "the renewals from before the step are still valid",
+            new Edit(Folder + "ServerClock.cs", "now) < _longestLease", "now) < TimeSpan.Zero")),
+        new(
+            "a candidate always waits for a whole lease duration",
+            "a frozen leader is replaced after two lease durations",
+            new Edit(SessionWorker, "serverClock.TrustedTime", "0")),
         new(
             "leaders are not notified of a lost session",
             "a leader without a lock detects the loss only at its next renewal",

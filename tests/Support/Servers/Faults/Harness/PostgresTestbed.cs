@@ -6,11 +6,11 @@ using Npgsql;
 namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A dedicated PostgreSQL server that the nodes access with an unprivileged role.</summary>
-internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbed
+internal sealed class PostgresTestbed(bool failoverOnDisconnect = false) : Testbed
 {
     public const string Role = "node";
 
-    public const string WithoutFailoverOnDisconnect = "postgres, FailoverOnDisconnect=false";
+    public const string WithFailoverOnDisconnect = "postgres, FailoverOnDisconnect=true";
 
     private const string SetUp = $"""
         CREATE ROLE {Role} LOGIN PASSWORD 'node';
@@ -32,9 +32,8 @@ internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbe
 
     public override bool FailsOverOnDisconnect => failoverOnDisconnect;
 
-    public override bool WaitsForExpiry => !failoverOnDisconnect;
-
-    public override string Flags => failoverOnDisconnect ? string.Empty : "--replace-disconnected false";
+    public override string Flags =>
+        failoverOnDisconnect ? "--replace-dead false --replace-disconnected true" : string.Empty;
 
     public override bool HasMigrations => true;
 

@@ -34,9 +34,6 @@ internal abstract class Testbed : IAsyncDisposable
     /// <summary>Whether failover starts as soon as the server sees the leader's connection close.</summary>
     public virtual bool FailsOverOnDisconnect => false;
 
-    /// <summary>Whether a successor waits one lease duration after the server has ended the leader's session.</summary>
-    public virtual bool WaitsForExpiry => false;
-
     /// <summary>Whether there is a database for the worker's migration job.</summary>
     public virtual bool HasMigrations => false;
 
@@ -50,7 +47,7 @@ internal abstract class Testbed : IAsyncDisposable
         RedisWithFailoverOnDisconnect => new RedisTestbed(failoverOnDisconnect: true),
         Sentinel => new SentinelTestbed(),
         "postgres" => new PostgresTestbed(),
-        PostgresTestbed.WithoutFailoverOnDisconnect => new PostgresTestbed(failoverOnDisconnect: false),
+        PostgresTestbed.WithFailoverOnDisconnect => new PostgresTestbed(failoverOnDisconnect: true),
         "etcd" => new EtcdTestbed(),
         "kubernetes" => new KubernetesTestbed(),
         "file" => new FileTestbed(),

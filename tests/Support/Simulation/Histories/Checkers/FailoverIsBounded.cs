@@ -31,6 +31,20 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     private long RejoinTime =>
         (long)((3 * LeaseDuration + History.Plan.DrainLimit.Ticks) / MinClockRate) + (History.Polling?.Stall ?? 0);
 
+    /// <summary>
+    /// A candidate ignores what a database's wall clock has gained on its own in the last few lease durations, but
+    /// waits for at most one more lease duration.
+    /// </summary>
+    private long DistrustOfServerClock
+    {
+        get
+        {
+            var hasStepped = History.Plan.Faults.Any(f => f.Kind == FaultKind.ServerWallStep && f.At <= Now);
+            var gain = hasStepped ? 1 : Math.Min(1, 4 * (History.Plan.ServerRate / MinClockRate - 1));
+            return (long)(gain * LeaseDuration / MinClockRate);
+        }
+    }
+
     public override void OnGranted(string candidateId, long token) => _extendedAt = Now;
 
     public override void OnRequestServed(int node, string operation)
@@ -88,7 +102,7 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
             Math.Max(ready, faultFreeSince == 0 ? 0 : faultFreeSince + RejoinTime))
             + attemptTime + (History.Nodes.Count - 1) * (grace + attemptTime) + LeaseDuration / 5
             + (isQueue ? s_etcdExpiryDelay : 0)
-            + (History.Plan.WaitsForExpiry ? (long)(LeaseDuration / MinClockRate) : 0);
+            + (History.Plan.WaitsForExpiry ? DistrustOfServerClock : 0);
         if (History is { Polling: { } polling, Server: RecordServer records })
             deadline = GetPollingDeadline(polling, records.Changes, ready, faultFreeSince);
         _nextCheckAt = deadline;

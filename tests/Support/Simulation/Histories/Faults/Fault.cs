@@ -34,6 +34,11 @@ internal enum FaultKind
 
     /// <summary>A node's work fills its thread pool, so that only backup renewals reach the store.</summary>
     BusyPool,
+
+    /// <summary>Another client locks the table in which PostgreSQL records renewals.</summary>
+    TableLock,
+    ReadOnlyServer,
+    ServerWallStep,
 }
 
 /// <summary>A fault to inject, generated before the simulated history starts.</summary>
@@ -67,7 +72,8 @@ internal sealed record Fault(
     public bool AffectsStore =>
         Kind is FaultKind.StoreHang or FaultKind.StoreRestart or FaultKind.StoreRestartEmpty or FaultKind.StoreWipe
             or FaultKind.EndSession or FaultKind.SlowSession or FaultKind.RowLock
-            or FaultKind.SlowWrites or FaultKind.RepeatedWrites or FaultKind.SpuriousConflicts;
+            or FaultKind.SlowWrites or FaultKind.RepeatedWrites or FaultKind.SpuriousConflicts
+            or FaultKind.TableLock or FaultKind.ReadOnlyServer or FaultKind.ServerWallStep;
 
     public bool IsActive { get; private set; }
 

@@ -29,6 +29,12 @@ internal static class FaultActions
             case FaultKind.SlowWrites or FaultKind.RepeatedWrites or FaultKind.SpuriousConflicts:
                 // The record server looks these up among the active faults.
                 break;
+            case FaultKind.TableLock or FaultKind.ReadOnlyServer:
+                // The session server looks these up among the active faults.
+                break;
+            case FaultKind.ServerWallStep:
+                ((SessionServer)history.Server).StepWallClock(fault.Amount);
+                break;
             case FaultKind.BusyPool:
                 // The nodes look it up among the active faults.
                 break;

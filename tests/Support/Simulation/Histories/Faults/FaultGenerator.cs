@@ -115,6 +115,31 @@ internal static class FaultGenerator
     }
 
     /// <summary>
+    /// Generates the faults under which a lease must outlive its database session: a server that cannot record
+    /// renewals, and a session that ends while its leader is partitioned, perhaps as the server's clock steps.
+    /// </summary>
+    public static IEnumerable<Fault> GenerateExpiryFaults(SeededRandom random, long leaseTicks, int nodes, long until)
+    {
+        if (random.NextBool(0.25))
+        {
+            var kind = random.Pick(FaultKind.TableLock, FaultKind.ReadOnlyServer);
+            yield return new Fault(kind, random.NextInt64(until), random.Pick(leaseTicks / 3, leaseTicks * 2));
+        }
+
+        if (!random.NextBool(0.4))
+            yield break;
+
+        var at = random.NextInt64(until);
+        yield return new Fault(FaultKind.Partition, at, 2 * leaseTicks, 1 + random.Next((1 << nodes) - 1));
+        yield return new Fault(FaultKind.EndSession, at + random.NextInt64(leaseTicks / 3));
+        if (random.NextBool(0.5))
+        {
+            var step = random.Pick(leaseTicks / 2, leaseTicks, TimeSpan.TicksPerHour) * random.Pick(1, 1, -1);
+            yield return new Fault(FaultKind.ServerWallStep, at + random.NextInt64(leaseTicks / 3), Amount: step);
+        }
+    }
+
+    /// <summary>
     /// Generates the faults specific to record stores: writes that wait for a lock while reads pass, a driver that
     /// repeats writes, and conflicts without a cause.
     /// </summary>

@@ -60,8 +60,11 @@ internal sealed record Plan(
     /// <summary>Whether the store client never times out a renewal, so that the candidate has to time it out.</summary>
     public bool StoreHasNoTimeouts { get; init; }
 
-    /// <summary>Whether every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
-    public bool WaitsForExpiry { get; init; }
+    /// <summary>Whether every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to true.</summary>
+    public bool FailsOverOnDisconnect { get; init; }
+
+    /// <summary>Whether a lease outlives the database session that holds it.</summary>
+    public bool WaitsForExpiry => Kind == StoreKind.Session && !FailsOverOnDisconnect;
 
     /// <summary>The poll period of a record store.</summary>
     public TimeSpan PollPeriod { get; init; }

@@ -8,7 +8,7 @@ internal static class PlanGenerator
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
 
-    public static Plan Generate(ulong seed, StoreKind kind, WorldMutant mutant)
+    public static Plan Generate(ulong seed, StoreKind kind, WorldMutant mutant, bool failsOverOnDisconnect = false)
     {
         var random = new SeededRandom(seed).Fork((ulong)kind + 1);
         var leaseDuration = TimeSpan.FromMilliseconds(random.Pick(300, 500, 1000, 2000, 10_000));
@@ -53,6 +53,22 @@ internal static class PlanGenerator
                         random.Fork(95), leaseDuration.Ticks, nodes.Count, 1 + sides, until))
                     .OrderBy(f => f.At),
             ];
+        var expiry = random.Fork(91);
+        failsOverOnDisconnect = kind == StoreKind.Session && (failsOverOnDisconnect || expiry.NextBool(0.25));
+        if (kind == StoreKind.Session && !failsOverOnDisconnect)
+            faults =
+            [
+                .. faults.Concat(FaultGenerator.GenerateExpiryFaults(expiry, leaseDuration.Ticks, nodes.Count, until))
+                    .OrderBy(f => f.At),
+            ];
+        // A node cannot distinguish a step of the server's clock from a difference of several percent in their rates.
+        var hasServerStep = faults.Exists(f => f.Kind == FaultKind.ServerWallStep);
+        if (hasServerStep)
+        {
+            nodes = nodes.ConvertAll(node => node with { Rate = 1 });
+            (slowest, fastest) = (0.999, 1.001);
+        }
+
         var records = random.Fork(93);
         if (kind == StoreKind.Records)
         {
@@ -86,6 +102,7 @@ internal static class PlanGenerator
             faultsEndAt)
         {
             StoreHasNoTimeouts = random.Fork(98).NextBool(0.25),
+            FailsOverOnDisconnect = failsOverOnDisconnect,
             SideElectionCount = sides,
             PollPeriod = leaseDuration / records.Pick(5, 10, 25, 25),
             HasServerTime = records.NextBool(0.5),

@@ -21,9 +21,14 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     {
         _server = server;
         var errors = new PostgresErrors("Host=simulated;Username=sim");
-        _leases = new PostgresLeases(this, errors, Clock, connection.Host.Threads);
+        var serverClock = new ServerClock(Clock);
+        _leases = new PostgresLeases(this, errors, serverClock, Clock, connection.Host.Threads);
         _observation = new PostgresObservation(
-            () => Listening = new SimulatedListeningSession(this, server), errors, Clock, connection.Host.Threads);
+            () => Listening = new SimulatedListeningSession(this, server),
+            errors,
+            serverClock,
+            Clock,
+            connection.Host.Threads);
         _observers = new Observations(Kind, _observation.CreateWatch);
         connection.Disconnected += OnDisconnected;
     }
@@ -35,6 +40,9 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     /// <summary>Whether the server has an open LISTEN session for this client.</summary>
     public bool IsListening { get; set; }
 
+    /// <summary>When a response first showed this process the server's time.</summary>
+    public long FirstSawTimeAt { get; private set; } = long.MaxValue;
+
     public SimulatedListeningSession? Listening { get; private set; }
 
     public override ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
@@ -45,7 +53,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
         _leases.RenewAsync(term, leaseDuration, cancellationToken);
 
     public override ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
-        _leases.ReleaseAsync(term);
+        _leases.ReleaseAsync(term, cancellationToken);
 
     public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         _observers.ObserveAsync(election, cancellationToken);
@@ -69,6 +77,11 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     }
 
     public void Listen(Action<string> onReleased) => _observation.Listen(onReleased);
+
+    public Task VacateAsync(Term term, CancellationToken cancellationToken) =>
+        RequestAsync("vacate", () => _server.Vacate(term), RequestTimeout, cancellationToken);
+
+    public void OnServerTime() => FirstSawTimeAt = Math.Min(FirstSawTimeAt, _server.History.Time.Now);
 
     public Task ExtendLeaseDurationAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never increases the lease duration.");

@@ -17,8 +17,13 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     private int _pids;
     private int _epoch;
     private long _startedAt;
+    private long _wallStep;
+    private long _steppedForwardAt = long.MinValue;
 
     public TimeSpan LeaseDuration => History.Plan.LeaseDuration;
+
+    /// <summary>The time by which renewals are recorded, in microseconds. Steps do not affect fencing tokens.</summary>
+    public long WallTime => Microseconds + _wallStep / TimeSpan.TicksPerMicrosecond;
 
     public SessionTables Tables =>
         _tables ??=
@@ -76,39 +81,53 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         }
     }
 
+    public void StepWallClock(long ticks)
+    {
+        _wallStep += ticks;
+        if (ticks > 0)
+            _steppedForwardAt = History.Time.Now;
+    }
+
     public bool KeepAlive(Backend backend, TimeSpan leaseDuration)
     {
+        ThrowUnlessWritable();
+        Tables.RecordRenewal(backend.Holder, WallTime);
         backend.IdleTimeout = leaseDuration.Ticks;
         RestartIdleTimer(backend);
         return true;
     }
 
-    public AcquireResult[] Acquire(
-        Backend backend, IReadOnlyList<AcquireRequest> requests, double progress, TimeSpan leaseDuration)
+    public AcquireResponse Acquire(
+        Backend backend,
+        IReadOnlyList<AcquireRequest> requests,
+        long trustedTime,
+        double progress,
+        TimeSpan leaseDuration)
     {
+        ThrowUnlessWritable();
         if (progress < 1)
         {
             foreach (var request in requests.Take((int)(requests.Count * progress * 2)))
                 Tables.LockOnly(backend.Pid, request.Candidacy.Election);
-            return [];
+            return new([], WallTime);
         }
 
-        AcquireResult[] results = [.. requests.Select(request => Acquire(backend, request))];
+        AcquireResult[] results = [.. requests.Select(request => Acquire(backend, request, trustedTime))];
         if (results.Any(a => a is AcquireResult.Acquired))
-        {
-            backend.IdleTimeout = leaseDuration.Ticks;
-            RestartIdleTimer(backend);
-        }
+            KeepAlive(backend, leaseDuration);
 
-        return results;
+        return new(results, WallTime);
     }
 
     public bool Release(Backend backend, IReadOnlyCollection<HeldLease> leases, bool isLast, double progress)
     {
-        foreach (var term in leases.Where(s => s.IsReleasedByLeader).Select(s => s.Term))
+        var canWrite = FindWriteError() is null;
+        foreach (var lease in canWrite ? leases : [])
         {
-            if (Tables.TryMarkReleased(term, Now) && term.Election == History.Election)
-                History.OnReleased(term.Token);
+            if (!lease.IsReleasedByLeader)
+                Tables.TryVacate(lease.Term, Now, dropsHolder: true);
+            else if (Tables.TryMarkReleased(lease.Term, Now) && lease.Term.Election == History.Election)
+                History.OnReleased(lease.Term.Token);
         }
 
         foreach (var lease in leases.Take((int)(leases.Count * progress)))
@@ -119,11 +138,23 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         {
             backend.IdleTimeout = 0;
             var before = backend.Holder++;
+            if (canWrite)
+                Tables.DeleteRenewal(before);
             WakeAll(w => w.Holder == before);
         }
 
         foreach (var lease in isLast ? [] : leases)
             Notify(lease.Term.Election, isFree: true);
+        return true;
+    }
+
+    public bool Vacate(Term term)
+    {
+        if (IsActive(FaultKind.ReadOnlyServer) || !Tables.TryVacate(term, Now))
+            return false;
+
+        Notify(term.Election, isFree: true);
+        Notify(term.Election, isFree: false);
         return true;
     }
 
@@ -161,13 +192,18 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         });
     }
 
-    /// <summary>
-    /// Returns the database row of the election's last term, and whether that term's session still holds the lock.
-    /// </summary>
-    public (TermRow? Row, bool IsHeld) ReadLease(string election) =>
-        (
-            Tables.RowOf(election),
-            Tables.RowOf(election) is { } row && row.Epoch == _epoch && Tables.HolderOf(election) == row.Backend);
+    /// <summary>Models <see cref="LeaseQuery"/>.</summary>
+    public LeaseRead ReadLease(string election)
+    {
+        if (Tables.RowOf(election) is not { } row)
+            return new(null, TimeSpan.Zero, WallTime);
+        if (IsHeld(election))
+            return new(row, row.LeaseDuration, WallTime);
+
+        return !row.IsVacated && WallTime - Tables.RenewalOf(row) is { } age and >= 0
+            ? new(row, row.LeaseDuration - TimeSpan.FromMicroseconds(age), WallTime)
+            : new(row, TimeSpan.Zero, WallTime);
+    }
 
     public bool Close(Backend backend)
     {
@@ -175,15 +211,23 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return true;
     }
 
-    public override long? RemainingLease(Term term) =>
-        SessionOf(term) is { AbortStatement: null } backend
-            ? InTrueTime(backend.IdleSince + backend.IdleTimeout - Now)
-            : null;
+    public override long? RemainingLease(Term term)
+    {
+        if (SessionOf(term) is not { AbortStatement: null } backend)
+            return null;
+
+        var remaining = backend.IdleSince + backend.IdleTimeout - Now;
+        // The session can end at any moment, and the lease then lasts only as long as its recorded renewal.
+        if (_wallStep == 0 && Tables.RenewalOf(Tables.RowOf(term.Election)!) is { } renewedAt)
+            remaining = Math.Min(remaining, LeaseDuration.Ticks - (WallTime - renewedAt - 1) * 10);
+
+        return InTrueTime(remaining);
+    }
 
     /// <summary>Returns the session that holds the term's lease, if any.</summary>
     public Backend? SessionOf(Term term) =>
         Tables.RowOf(term.Election) is { } row && row.Token == term.Token && row.Id == term.Candidate &&
-            ReadLease(term.Election).IsHeld
+            IsHeld(term.Election)
             ? _backends.GetValueOrDefault(row.Backend)
             : null;
 
@@ -249,12 +293,35 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     private static PostgresException Error(string code, string text) => new(text, "ERROR", "ERROR", code);
 
-    private AcquireResult Acquire(Backend backend, AcquireRequest request)
+    private bool IsHeld(string election) =>
+        Tables.RowOf(election) is { IsVacated: false } row && row.Epoch == _epoch &&
+        Tables.HolderOf(election) == row.Backend;
+
+    private bool IsActive(FaultKind kind) => History.ActiveFaults.Any(fault => fault.Kind == kind);
+
+    private PostgresException? FindWriteError()
+    {
+        if (IsActive(FaultKind.ReadOnlyServer))
+            return Error(PostgresErrorCodes.ReadOnlySqlTransaction, "cannot execute INSERT in a read-only transaction");
+
+        return IsActive(FaultKind.TableLock) ? Error(PostgresErrorCodes.LockNotAvailable, "lock timeout") : null;
+    }
+
+    private void ThrowUnlessWritable()
+    {
+        if (FindWriteError() is { } error)
+            throw error;
+    }
+
+    private AcquireResult Acquire(Backend backend, AcquireRequest request, long trustedTime)
     {
         var (election, before) = (request.Candidacy.Election, Tables.RowOf(request.Candidacy.Election)?.Token ?? 0);
-        var result = Tables.Acquire(backend, request, (_epoch, Now - _startedAt), Now, Microseconds, UtcNow);
+        var server = (_epoch, Now - _startedAt, Math.Min(WallTime, trustedTime));
+        var result = Tables.Acquire(backend, request, server, Now, Microseconds, UtcNow);
         if (result is not AcquireResult.Acquired acquired)
             return result;
+        if (HasMissedClockStep(backend.Client))
+            ExcuseOverlap(election);
         if (election == History.Election)
             History.OnGranted(
                 request.Candidacy.Id.ToString(),
@@ -263,6 +330,18 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         else
             History.SideChecker?.OnSideGranted(new Term(election, request.Candidacy.Id, acquired.Token));
         return result;
+    }
+
+    /// <summary>A process that first read the server's clock after a step cannot know of that step.</summary>
+    private bool HasMissedClockStep(SessionClient client) =>
+        _steppedForwardAt > History.Time.Now - LeaseDuration.Ticks && client.FirstSawTimeAt >= _steppedForwardAt;
+
+    private void ExcuseOverlap(string election)
+    {
+        if (election == History.Election)
+            History.DataLosses.Add((History.Time.Now, false));
+        else
+            History.SideChecker?.OnStateLost(election);
     }
 
     /// <summary>Picks a random session, preferring those that hold leases.</summary>
@@ -286,16 +365,17 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     /// <summary>
     /// Records that a session loses its locks before its idle timeout. This counts as a state loss only in the
-    /// elections whose lease it holds.
+    /// elections whose lease it holds, and excuses two leaders only with failover on disconnect.
     /// </summary>
     private void RecordLockLoss(Backend backend, string cause)
     {
-        backend.Client.Owner.Host.LostLocksAt = History.Time.Now;
+        if (History.Plan.FailsOverOnDisconnect)
+            backend.Client.Owner.Host.LostLocksAt = History.Time.Now;
         foreach (var election in History.Elections.Where(e => Tables.HolderOf(e) == backend.Pid))
         {
             if (election == History.Election)
                 History.RecordStateLoss(cause);
-            else
+            else if (History.Plan.FailsOverOnDisconnect)
                 History.SideChecker?.OnStateLost(election);
         }
     }
@@ -366,6 +446,9 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
                 client.Owner.Notify(() => client.Listening?.OnNotification(election, isFree));
         }
     }
+
+    /// <summary>The row of an election's last term, how long its lease remains, and the server's time.</summary>
+    public sealed record LeaseRead(TermRow? Row, TimeSpan Remaining, long ServerTime);
 
     private sealed record Waiting(Backend Backend, long Holder, IResponder<bool> Responder);
 }

@@ -13,7 +13,11 @@ internal sealed record TermRow(
     int Epoch,
     int CrashMarker,
     DateTimeOffset Since,
-    bool OnReleased = false);
+    bool OnReleased = false)
+{
+    /// <summary>Whether the term's leader is known to have stopped, although it did not release the lease.</summary>
+    public bool IsVacated => Backend == 0;
+}
 
 /// <summary>
 /// The locks and tables of the simulated PostgreSQL server, with a model of <see cref="AcquireStatement"/>.
@@ -26,6 +30,7 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
     private readonly Dictionary<string, int> _leaseHolders = [];
     private readonly Dictionary<(string Election, CandidateId Id), (int Priority, int Backend)> _waiters = [];
     private readonly Dictionary<string, TermRow> _rows = [];
+    private readonly Dictionary<long, long> _renewals = [];
     private readonly Dictionary<string, MemberRows> _members = [];
     private readonly Dictionary<string, Ledger> _ledgers = [];
 
@@ -56,10 +61,17 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
 
     public List<string> LeasesOf(int pid) => [.. _leaseHolders.Where(s => s.Value == pid).Select(s => s.Key)];
 
+    /// <summary>Returns the recorded time of the last renewal of the row's session, or null.</summary>
+    public long? RenewalOf(TermRow row) => _renewals.TryGetValue(row.Holder, out var time) ? time : null;
+
+    public void RecordRenewal(long holder, long time) => _renewals[holder] = time;
+
+    public void DeleteRenewal(long holder) => _renewals.Remove(holder);
+
     public AcquireResult Acquire(
         Backend backend,
         AcquireRequest request,
-        (int Epoch, long Age) server,
+        (int Epoch, long Age, long TrustedTime) server,
         long now,
         long microseconds,
         DateTimeOffset time)
@@ -71,22 +83,8 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         var isLocked = holder != 0 && holder != backend.Pid;
         if (isLocked && last is { OnReleased: false } && isHolder(last.Holder))
             return new AcquireResult.Held(last.Holder);
-        if (last is not null &&
-            (last.CrashMarker != _crashMarker.Number ||
-                (!last.OnReleased && last.Id.Incarnation != candidacy.Id.Incarnation)) &&
-            $"{last.Token} {server.Epoch}" is var previousTerm && previousTerm != request.ExpiredTerm &&
-            last.Epoch != server.Epoch && last.LeaseDuration.Ticks > server.Age)
-        {
-            return new AcquireResult.Unexpired(
-                previousTerm, TimeSpan.FromMilliseconds(Math.Ceiling((last.LeaseDuration.Ticks - server.Age) / 1e4)));
-        }
-
-        if (candidacy.WaitsForExpiry && last is { OnReleased: false } &&
-            last.Id.Incarnation != candidacy.Id.Incarnation &&
-            $"{last.Token} {server.Epoch}" is var unexpired && unexpired != request.ExpiredTerm)
-        {
-            return new AcquireResult.Unexpired(unexpired, last.LeaseDuration);
-        }
+        if (last is not null && FindUnexpired(last, request, server) is { } unexpired)
+            return unexpired;
 
         if ((last?.Token ?? 0) < request.OldestTrustedTerm ||
             (request.OldestTrustedTerm > 0 && request.OldestTrustedTerm < _crashMarker.CreatedAt))
@@ -134,6 +132,16 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         return true;
     }
 
+    /// <summary>Vacates the term. Returns false if it was released or replaced, or its row is locked.</summary>
+    public bool TryVacate(Term term, long now, bool dropsHolder = false)
+    {
+        if (term.Election == LockedRow || RowOf(term.Election) is not { OnReleased: false } row ||
+            row.Token != term.Token || row.Id != term.Candidate)
+            return false;
+        Write(term.Election, row with { Backend = 0, Holder = dropsHolder ? 0 : row.Holder }, durable: false, now);
+        return true;
+    }
+
     public void Unlock(int pid, string election)
     {
         if (HolderOf(election) == pid)
@@ -178,8 +186,31 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
             return;
         _crashMarker = (_crashMarker.Number + 1, 0);
         _rows.Clear();
+        _renewals.Clear();
         _members.Clear();
         _ledgers.Clear();
+    }
+
+    private AcquireResult.Unexpired? FindUnexpired(
+        TermRow last, AcquireRequest request, (int Epoch, long Age, long TrustedTime) server)
+    {
+        var term = $"{last.Token} {server.Epoch}";
+        if (term == request.ExpiredTerm)
+            return null;
+
+        var (candidacy, lease) = (request.Candidacy, last.LeaseDuration.Ticks);
+        var mayBeTrusted = !last.OnReleased && !last.IsVacated && last.Id.Incarnation != candidacy.Id.Incarnation;
+        var isOtherServer = last.Epoch != server.Epoch;
+        if (isOtherServer && lease > server.Age && (mayBeTrusted || last.CrashMarker != _crashMarker.Number))
+            return new(term, RoundUp(lease - server.Age), RoundUp(lease - server.Age));
+
+        var silence = (server.TrustedTime - RenewalOf(last)) * TimeSpan.TicksPerMicrosecond;
+        var left = Math.Min(lease, (isOtherServer ? 2 * lease : lease) - silence ?? lease);
+        return mayBeTrusted && !candidacy.FailoverOnDisconnect && left > 0
+            ? new(term, last.LeaseDuration, RoundUp(left))
+            : null;
+
+        static TimeSpan RoundUp(long ticks) => TimeSpan.FromMilliseconds(Math.Ceiling(ticks / 1e4));
     }
 
     private void Write(string election, TermRow row, bool durable, long now)

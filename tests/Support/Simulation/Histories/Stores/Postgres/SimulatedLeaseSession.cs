@@ -43,9 +43,14 @@ internal sealed class SimulatedLeaseSession(
         _endedByServer.Cancel();
     }
 
-    public Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests) => RequestAsync(
-        requests.Any(w => w.Candidacy.Election == History.Election) ? "acquire the lease" : "acquire side leases",
-        progress => server.Acquire(backend, requests, progress, leaseDuration));
+    public async Task<AcquireResponse> AcquireAsync(IReadOnlyList<AcquireRequest> requests, long trustedTime)
+    {
+        var response = await RequestAsync(
+            requests.Any(w => w.Candidacy.Election == History.Election) ? "acquire the lease" : "acquire side leases",
+            progress => server.Acquire(backend, requests, trustedTime, progress, leaseDuration));
+        client.OnServerTime();
+        return response;
+    }
 
     public async Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast) =>
         await RequestAsync("release leases", progress => server.Release(backend, leases, isLast, progress));

@@ -21,16 +21,13 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
     {
         // Sort the elections, because hash table order is not deterministic and a simulation seed would not replay.
         elections.Sort(StringComparer.Ordinal);
-        var leases = await client.RequestWithTimeoutAsync<List<(TermRow? Row, bool IsHeld)>>(
+        var leases = await client.RequestWithTimeoutAsync<List<SessionServer.LeaseRead>>(
             "poll",
             responder => responder.Respond(elections.ConvertAll(server.ReadLease)),
             RequestTimeout.Max,
             cancellationToken);
-        return
-        [
-            .. elections.Zip(leases, (election, lease) =>
-                new LeaseSnapshot(election, SightingOf(lease.Row, lease.IsHeld), lease.Row?.LeaseDuration)),
-        ];
+        client.OnServerTime();
+        return [.. elections.Zip(leases, ToSnapshot)];
     }
 
     public Task WakeAsync(List<string> channels, CancellationToken cancellationToken) =>
@@ -63,10 +60,13 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
         return ValueTask.CompletedTask;
     }
 
-    private Sighting SightingOf(TermRow? row, bool isHeld) => new(
-        isHeld && row is { OnReleased: false }
+    private LeaseSnapshot ToSnapshot(string election, SessionServer.LeaseRead read)
+    {
+        var leader = read is { Row: { OnReleased: false } row, Remaining.Ticks: > 0 }
             ? new Leader(row.Id.NodeId, row.Id.Incarnation, row.Address, row.Token, row.Since)
-            : null,
-        client.Owner.Host.Clock.After(row?.LeaseDuration ?? TimeSpan.Zero),
-        row?.OnReleased ?? false);
+            : null;
+        var endsAt = client.Owner.Host.Clock.After(leader is null ? TimeSpan.Zero : read.Remaining);
+        var sighting = new Sighting(leader, endsAt, read.Row?.OnReleased ?? false);
+        return new(election, sighting, read.Row?.LeaseDuration, read.ServerTime);
+    }
 }
