@@ -183,7 +183,12 @@ internal sealed class PartitionNode
         var needsStore = isRegular || (isDeparting && _departure.IsDue) || NeedsEarlyTick();
         var error = needsStore ? await TryAsync(ExchangeAsync, Times.RequestTimeout, stopping) : null;
         if (needsStore)
+        {
+            // A caller that sees IsCurrent must not get the empty map from before the first read.
+            RefreshMap();
             IsCurrent = error is null;
+        }
+
         var isAvailable = IsAvailable;
         _planning.SetEnabled(isAvailable);
         _disabledAt = Service.Definition.Work.Override.IsDisabled ? _disabledAt ?? Clock.GetTimestamp() : null;
@@ -286,7 +291,7 @@ internal sealed class PartitionNode
             leadership?.Token ?? 0);
     }
 
-    private void Publish(Exception? error, bool isRegular)
+    private void RefreshMap()
     {
         var (plan, members, commands) = (_ledger.Plan, _roster.Responsive, Commands.For(Service.Definition.Work));
         if ((plan, _roster.Revision, commands) != _mappedFor)
@@ -294,15 +299,19 @@ internal sealed class PartitionNode
             _mappedFor = (plan, _roster.Revision, commands);
             _map = new(() => MapBuilder.Build(_records, plan, members, commands));
         }
+    }
 
+    private void Publish(Exception? error, bool isRegular)
+    {
+        RefreshMap();
         _log.OnRefusal(Refusal);
         if (!isRegular || _isLeaving)
             return;
         _log.OnTick(error is null ? Local.FindError() : Context.Health.Describe(error));
         _log.OnLost(Local.TakeLostCount());
         _log.OnOwned(Local.OwnedCount, Local.KeyCount);
-        if (IsPlanner && plan is not null)
-            _log.OnShortage(MapBuilder.FindShortage(plan, members));
+        if (IsPlanner && _ledger.Plan is { } plan)
+            _log.OnShortage(MapBuilder.FindShortage(plan, _roster.Responsive));
     }
 
     /// <summary>Returns the exception, or null. The timeout applies even if the store ignores cancellation.</summary>

@@ -58,10 +58,7 @@ internal sealed class PartitionsPart : FixturePart
     public override async Task CheckStoredAsync(FixtureNode standby, FixtureHeader recorded)
     {
         // A node on standby does not plan, so it can only have read the keys.
-        PartitionMap map = null!;
-        await standby.UntilAsync(
-            "the stored plan is read",
-            async () => (map = await standby.Election.GetPartitionsAsync(Job)).Partitions.Count > 0);
+        var map = await standby.Election.GetPartitionsAsync(Job);
         Assert.Equal(Keys, map.Partitions.Select(partition => partition.Key));
         foreach (var partition in map.Partitions)
             Assert.Equal(1, (await map.GetJobStateAsync(partition))?.Runs);
