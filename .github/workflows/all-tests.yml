@@ -37,7 +37,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # The rolling-update tests build earlier releases from the history.
+          # The rolling-update tests build the previous release from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up-integration
       # The runner has Docker, so a skipped container test is a failure here.

@@ -54,7 +54,7 @@ internal static class RedisKeys
     /// <summary>
     /// Returns the prefix of an election's channels in a cluster. PUBLISH counts only the subscribers on its own
     /// server, so a hash tag routes subscriptions to the server that has the election's keys. Messages are also
-    /// published on the plain channel, for nodes that run an earlier version.
+    /// published on the plain channel, the only one of a node that has subscribed before it was connected.
     /// </summary>
     public static string RoutedPrefix(string keyPrefix, string election, int database) =>
         $"{keyPrefix}election:{database}:{{{election}}}:";

@@ -49,7 +49,7 @@ internal static class SettingsTable
     public static readonly Setting ReplaceDisconnected = new(
         "--replace-disconnected",
         "REPLACE_DISCONNECTED",
-        "true on PostgreSQL",
+        "false",
         "on Redis and PostgreSQL, true: replace a leader when its connection closes; false: " +
         "wait for its lease to expire");
 

@@ -36,14 +36,17 @@ internal sealed class SessionWorker(
     {
         if (held.DequeueHeartbeat() is var (completion, leaseDuration))
             await HeartbeatAsync(session, completion, leaseDuration);
-        if (held.DequeueEnded() is { Count: > 0 } ended)
-            await ReleaseAsync(session, ended);
+        await ReleaseEndedAsync(session);
         var due = queues.GetDue(MaxBatchSize);
         if (due.Count > 0)
             await AcquireAsync(session, due);
         if (due.Count < MaxBatchSize && outbox.NextDueAt <= clock.GetTimestamp())
             await outbox.FlushAsync(session);
     }
+
+    /// <summary>Releases the leases whose terms have ended. Throws if the session must be abandoned.</summary>
+    public Task ReleaseEndedAsync(ILeaseSession session) =>
+        held.DequeueEnded() is { Count: > 0 } ended ? ReleaseAsync(session, ended) : Task.CompletedTask;
 
     /// <summary>
     /// Fails the first candidate for each lease that is due to be acquired, after a session could not be opened.

@@ -28,7 +28,7 @@ internal sealed class ScriptTransactions(
         var limitLockWait = new NpgsqlBatchCommand($"SET LOCAL lock_timeout = {_lockTimeout}");
         var label = MigrationSessions.Label(term, isLocal: true);
         // The applied_migrations row is inserted before the file can change the search path or the role. Its primary
-        // key also excludes a leader of an earlier release, which migrates under a different lease.
+        // key also excludes any other node that applies the same file.
         var record = AppliedMigrations.Add(script.Migration.File, script.Migration.Checksum, term);
         await using var transaction =
             await _fence.BeginAsync(_hasAppliedFile ? [label, record, limitLockWait] : [label], cancellationToken);

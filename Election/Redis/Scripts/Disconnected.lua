@@ -1,6 +1,6 @@
 -- Lets the next candidate check whether the leader of one specific term is still subscribed on its dedicated
 -- connection. Returns the server's run ID while it is, and 'closed' if it was subscribed during this same run and no
--- longer is. Nothing can be concluded in other cases, such as a leader that runs an earlier version or a server that
+-- longer is. Nothing can be concluded in other cases, such as a leader without that connection or a server that
 -- was replaced. The final check releases the lease.
 local seen_run_id, lease_ms, is_final = ARGV[4], tonumber(ARGV[5]), ARGV[6]
 

@@ -21,8 +21,6 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
     {
         get
         {
-            var silence = IsOnRedis ? "stopped renewing its lease" : "lost its database session";
-            var crash = IsOnRedis ? "the process of VICTIM exited" : "VICTIM lost its database session";
             string[] expiry = IsOnRedis
                 ? [@"^VICTIM, the leader of \S+, has missed a renewal\.$", $"{NoLeader}the lease of VICTIM expired"]
                 : [];
@@ -35,9 +33,9 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
             return
             [
                 new("Resign", "VICTIM (resigned|released the lease)", [SteppedDown, $"{NoLeader}the term of VICTIM"]),
-                new("Pause renewals", $"VICTIM {silence}", silent),
-                new("Disconnect from store", $"VICTIM {silence}", silent),
-                new("Kill process", crash, dead),
+                new("Pause renewals", "VICTIM stopped renewing its lease", silent),
+                new("Disconnect from store", "VICTIM stopped renewing its lease", silent),
+                new("Kill process", "the process of VICTIM exited", dead),
             ];
         }
     }
@@ -66,7 +64,7 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
         Assert.Contains(states, state => state.Term == paused.Term && Matches(state.Sentence, Warning, paused));
         Assert.Equal(IsOnRedis, states.Exists(state => state.Board.Contains("unless renewed")));
         Assert.Equal(IsOnRedis, states.Exists(state => state.Sentence.Contains("has missed a renewal")));
-        Assert.Equal(!IsOnRedis, states[^1].Board.Contains("database session holds the lock"));
+        Assert.Equal(!IsOnRedis, states[^1].Board.Contains("Renewed in a database session"));
         Assert.Contains($"{leaders[^1].Term}", states[^1].Board);
     }
 

@@ -138,6 +138,22 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
+    public async Task A_lease_whose_session_ended_is_not_vacated_while_a_caller_holds_its_leadership()
+    {
+        var options = new ElectionOptions { NodeId = "node-1", LeaseDuration = LongLease, WarmUp = false };
+        await using var node = new Candidate(Election, CreateStore(), options);
+        await using var leadership = await node.CampaignAsync(TestCancellation);
+        var next = Campaign(CreateStore(), CreateCandidacy("node-2", priority: 1));
+        await UntilWaiting(1);
+
+        await TerminateHolderAsync();
+
+        // A node campaigns again only after it has decided whether to release its lost term.
+        await Until(() => next.IsCompleted || node.Leadership?.Token > leadership.Token, "a new term has begun");
+        Assert.False(next.IsCompleted, "Another node leads while the caller still works.");
+    }
+
+    [Fact]
     public async Task Handovers_leave_no_renewal_records_behind()
     {
         var store = CreateStore();

@@ -104,7 +104,7 @@ internal sealed class LeaderLoop
             await Leadership.EndNotified;
 
             var wasUnplanned = Leadership.EndedBecause is LossReason.Expired or LossReason.Lost;
-            if (wasUnplanned && _work.IsCompleted)
+            if (wasUnplanned && _work.IsDrained)
                 await LeaseRelease.ReleaseEndedTermAsync(_context, Leadership.Term);
         }
         finally

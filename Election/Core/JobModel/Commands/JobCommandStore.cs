@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
@@ -17,7 +18,7 @@ internal sealed class JobCommandStore(ElectionContext context)
 
     public string Election { get; } = JobCommands.ElectionOf(context.Election);
 
-    /// <summary>Outlasts the lease of a writer that has crashed, which PostgreSQL may keep for two durations.</summary>
+    /// <summary>Outlasts the lease of a writer that has crashed, and the turns of other writers.</summary>
     private TimeSpan TimeLimit => (context.Times.LeaseDuration * 2) + RequestTimeout.Max;
 
     public Task<JobCommands> ReadAsync(CancellationToken cancellationToken) =>
@@ -74,6 +75,8 @@ internal sealed class JobCommandStore(ElectionContext context)
     {
         RetryPeriod = context.Times.RetryPeriod,
         IsForSideElection = true,
+        // A writer only writes to the fenced ledger, so no command has to wait for the lease of one that has crashed.
+        FailoverOnDisconnect = StoreCapabilities.Of(context.Store).RenewsInSession,
     };
 
     private async Task ReleaseAsync(Term term)

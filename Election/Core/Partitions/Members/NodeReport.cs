@@ -11,7 +11,7 @@ namespace AspireElection.Partitions;
 /// <remarks>
 /// The format is <c>1|version|count|max|timeout|states|address</c>. The states have one character per slot, followed by
 /// the length of the run if that is more than one: <c>r16-32w16</c>. A failure from an earlier term has a length with
-/// a leading zero, <c>f01</c>, which earlier releases read as an ordinary failure.
+/// a leading zero, <c>f01</c>.
 /// </remarks>
 /// <param name="PlanVersion">The version of the plan that the node has read, or 0.</param>
 /// <param name="Count">The partition count of the node's build, or 0 for a key source.</param>

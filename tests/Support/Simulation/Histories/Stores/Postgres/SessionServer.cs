@@ -112,6 +112,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
             return new([], WallTime);
         }
 
+        Tables.DeleteRenewal(backend.Holder - 1);
         AcquireResult[] results = [.. requests.Select(request => Acquire(backend, request, trustedTime))];
         if (results.Any(a => a is AcquireResult.Acquired))
             KeepAlive(backend, leaseDuration);
@@ -121,8 +122,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     public bool Release(Backend backend, IReadOnlyCollection<HeldLease> leases, bool isLast, double progress)
     {
-        var canWrite = FindWriteError() is null;
-        foreach (var lease in canWrite ? leases : [])
+        foreach (var lease in IsActive(FaultKind.ReadOnlyServer) ? [] : leases)
         {
             if (!lease.IsReleasedByLeader)
                 Tables.TryVacate(lease.Term, Now, dropsHolder: true);
@@ -138,8 +138,6 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         {
             backend.IdleTimeout = 0;
             var before = backend.Holder++;
-            if (canWrite)
-                Tables.DeleteRenewal(before);
             WakeAll(w => w.Holder == before);
         }
 
@@ -299,18 +297,12 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     private bool IsActive(FaultKind kind) => History.ActiveFaults.Any(fault => fault.Kind == kind);
 
-    private PostgresException? FindWriteError()
-    {
-        if (IsActive(FaultKind.ReadOnlyServer))
-            return Error(PostgresErrorCodes.ReadOnlySqlTransaction, "cannot execute INSERT in a read-only transaction");
-
-        return IsActive(FaultKind.TableLock) ? Error(PostgresErrorCodes.LockNotAvailable, "lock timeout") : null;
-    }
-
     private void ThrowUnlessWritable()
     {
-        if (FindWriteError() is { } error)
-            throw error;
+        if (IsActive(FaultKind.ReadOnlyServer))
+            throw Error(PostgresErrorCodes.ReadOnlySqlTransaction, "cannot execute INSERT in a read-only transaction");
+        if (IsActive(FaultKind.TableLock))
+            throw Error(PostgresErrorCodes.LockNotAvailable, "canceling statement due to lock timeout");
     }
 
     private AcquireResult Acquire(Backend backend, AcquireRequest request, long trustedTime)
