@@ -16,7 +16,20 @@ if deadline > 0 and now > deadline then return {'late'} end
 local unverified = unverified_garnet(ARGV[10] or '')
 if unverified then return {'unverified', unverified} end
 
-local current = redis.call('GET', lease_key)
+-- The leader of an evicted lease keeps working until its next renewal, so the lease is restored for its remaining time.
+-- Returns the lease, or nil if the last term has expired or was released.
+local function restore_evicted_lease()
+  local last = redis.call('HMGET', term_key, 'copy', 'token', 'released')
+  local expiry, token, holder = string.match(last[1] or '', '^(%d+):(%d+):(.*)$')
+  if not token or token ~= last[2] or token == last[3] then return nil end
+  local remaining = tonumber(expiry) - math.floor(now / 1000)
+  if remaining <= 0 then return nil end
+  redis.call('SET', lease_key, token .. ':' .. holder, 'PX', format_int(remaining))
+  publish_state()
+  return token .. ':' .. holder
+end
+
+local current = redis.call('GET', lease_key) or restore_evicted_lease()
 local is_own = current == 'reserved:' .. candidate or (orphan ~= '0' and current == orphan .. ':' .. candidate)
 local released = tonumber(redis.call('HGET', term_key, 'released') or '0')
 local first = tonumber(redis.call('HGET', term_key, 'first') or '0')
@@ -34,7 +47,8 @@ if known_terms_ended and (is_own or not current) then
   -- SET NX fails only if the server interleaves scripts. The candidate then waits like any other.
   if redis.call('SET', lease_key, token .. ':' .. candidate, 'NX', 'PX', lease_ms) then
     local since = format_int(math.floor(now / 1000))
-    redis.call('HSET', term_key, 'token', token, 'address', address, 'since', since, 'lease', lease_ms)
+    local copy = lease_copy(token, now, lease_ms)
+    redis.call('HSET', term_key, 'token', token, 'address', address, 'since', since, 'lease', lease_ms, 'copy', copy)
     redis.call('HSETNX', term_key, 'first', token)
     redis.call('ZREM', queue_key, candidate)
     -- The grant itself fences off earlier terms, before the new leader's first write.

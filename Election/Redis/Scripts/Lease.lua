@@ -1,8 +1,9 @@
 -- Shared definitions for the lease of one election, prepended to every script that accesses it.
 -- lease_key: "<token>:<candidate>" while held, "reserved:<candidate>" during a handover, and absent when free.
 -- term_key: a hash that describes the last term (token, address, since, lease). It also holds released (the last
---   released token), seq (the number of the last message), first (the first token since the data was created) and
---   relayed (when a waiter last reported that it is subscribed on a replica, in milliseconds).
+--   released token), seq (the number of the last message), first (the first token since the data was created),
+--   relayed (when a waiter last reported that it is subscribed on a replica, in milliseconds) and copy
+--   ("<expiry in milliseconds>:<token>:<candidate>" of the lease, which a full server can evict, unlike this hash).
 -- queue_key: a sorted set of the waiting candidates, by descending priority and then "<node>#<incarnation>" in byte
 --   order.
 local lease_key, term_key, queue_key, fence = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
@@ -22,6 +23,10 @@ end
 local function microseconds()
   local time = redis.call('TIME')
   return tonumber(time[1]) * 1000000 + tonumber(time[2])
+end
+
+local function lease_copy(token, now, lease_ms)
+  return format_int(math.floor(now / 1000) + tonumber(lease_ms)) .. ':' .. token .. ':' .. candidate
 end
 
 -- Returns the lease state that waiting and observing nodes need. Script results and pub/sub messages use the same

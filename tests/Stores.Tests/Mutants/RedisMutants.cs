@@ -107,6 +107,18 @@ internal static class RedisMutants
             ConformanceTest("After_a_data_loss_a_candidate_waits_until_the_lease_that_it_observed_expires")),
         new(
             new(
+                "an evicted lease counts as free",
+                "a node that has just started leads beside the holder of that lease",
+                new Edit(AcquireScript, " or restore_evicted_lease()", "")),
+            EvictionTest("A_candidate_that_never_saw_the_leader_waits_for_an_evicted_lease_to_expire")),
+        new(
+            new(
+                "a renewal does not update the copy of the lease",
+                "an evicted lease is restored with the expiry of its grant",
+                new Edit(RenewScript, "redis.call('HSET', term_key, 'copy', copy)", "")),
+            EvictionTest("An_evicted_lease_lasts_until_its_last_renewal_expires")),
+        new(
+            new(
                 "a reservation counts as proof that all earlier terms have ended",
                 "after a data loss, the releasing node may know nothing of an earlier term",
                 new Edit(
@@ -176,6 +188,8 @@ internal static class RedisMutants
     ];
 
     private static DetectingTest ConformanceTest(string method) => new(typeof(RedisConformance), method);
+
+    private static DetectingTest EvictionTest(string method) => new(typeof(EvictedLeaseTests), method);
 
     private static DetectingTest HandoverTest(string method) => new(typeof(HandoverTests), method);
 

@@ -9,10 +9,10 @@ internal sealed class SentinelDeployment : IAsyncDisposable
 
     public SentinelDeployment(int sentinels = 1)
     {
-        Primary = new Member(Data);
-        Replica = new Member($"{Data}\nreplicaof 127.0.0.1 {Primary.Port}");
+        Primary = new ConfiguredRedis(Data);
+        Replica = new ConfiguredRedis($"{Data}\nreplicaof 127.0.0.1 {Primary.Port}");
         var monitor = $"sentinel monitor {Service} 127.0.0.1 {Primary.Port} {(sentinels / 2) + 1}";
-        Sentinels = [.. Enumerable.Range(0, sentinels).Select(_ => new Member(monitor, "--sentinel"))];
+        Sentinels = [.. Enumerable.Range(0, sentinels).Select(_ => new ConfiguredRedis(monitor, "--sentinel"))];
     }
 
     public RespServer Primary { get; private set; }
@@ -52,7 +52,7 @@ internal sealed class SentinelDeployment : IAsyncDisposable
     }
 
     /// <summary>Creates a Sentinel that keeps naming the current primary, because it cannot reach the others.</summary>
-    public RespServer CreateLaggingSentinel() => new Member(
+    public RespServer CreateLaggingSentinel() => new ConfiguredRedis(
         $"""
         sentinel monitor {Service} 127.0.0.1 {Primary.Port} 2
         sentinel rename-command {Service} SUBSCRIBE disabled
@@ -67,15 +67,5 @@ internal sealed class SentinelDeployment : IAsyncDisposable
     {
         foreach (var server in Sentinels.Append(Replica).Append(Primary))
             await server.DisposeAsync();
-    }
-
-    private sealed class Member(string configuration, params string[] flags) : RespServer
-    {
-        protected override string[] Command(string folder)
-        {
-            var file = Path.Combine(folder, "redis.conf");
-            File.WriteAllText(file, $"bind 127.0.0.1\nport {Port}\n{configuration}\n");
-            return [Find("redis", "redis-server"), file, .. flags];
-        }
     }
 }
