@@ -35,6 +35,7 @@ internal static class WorkerExit
         {
             // Shutdown was requested before startup completed, or the shutdown timeout expired.
             OperationCanceledException when isStopping => new(Environment.ExitCode, null),
+            StoreUnavailableException { IsUnsuitable: true } => new(InvalidSettingsExitCode, exception.Message),
             // The node's local storage is unusable. Unlike a server outage, this does not resolve by waiting.
             StoreUnavailableException => new(StartupFailedExitCode, exception.Message),
             _ when ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line =>

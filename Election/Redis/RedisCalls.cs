@@ -38,6 +38,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public GarnetCheck Garnet { get; } = GarnetCheck.For(connection, clock);
 
+    public ServerCheck Servers { get; } = ServerCheck.For(connection, connection.GetDatabase().Database, clock);
+
     public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.For(connection);
 
     /// <summary>The prefix of all keys and channels.</summary>
@@ -69,15 +71,19 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <param name="timeout">How long to wait for the response.</param>
     /// <param name="cancellationToken">Cancels the wait, not the request.</param>
     /// <param name="onLateResponse">Receives a response that arrives after the wait has ended.</param>
-    public ValueTask<RedisResult> RunLeaseScriptAsync(
+    public async ValueTask<RedisResult> RunLeaseScriptAsync(
         RedisScript script,
         string election,
         string candidate,
         RedisValue[] values,
         TimeSpan timeout,
         CancellationToken cancellationToken,
-        Action<RedisResult>? onLateResponse = null) =>
-        ExecuteAsync(
+        Action<RedisResult>? onLateResponse = null)
+    {
+        if (!script.SkipsServerCheck)
+            await VerifyServersAsync(timeout, cancellationToken);
+
+        return await ExecuteAsync(
             db =>
                 db.EvaluateAsync(
                     script,
@@ -87,9 +93,13 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             cancellationToken,
             script.IsThrottled,
             onLateResponse);
+    }
 
-    public ValueTask<T> ExecuteAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken) =>
-        ExecuteAsync(request, RequestTimeout.Max, cancellationToken);
+    public async ValueTask<T> ExecuteAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken)
+    {
+        await VerifyServersAsync(RequestTimeout.Max, cancellationToken);
+        return await ExecuteAsync(request, RequestTimeout.Max, cancellationToken);
+    }
 
     /// <summary>
     /// Subscribes to a channel. Completes when the subscription is active, or when the client has registered it for its
@@ -174,6 +184,27 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             isThrottled,
             onLateResponse,
             cancellationToken);
+
+    /// <summary>A check that has to query the servers fails like any other request.</summary>
+    private async ValueTask VerifyServersAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var verification = Servers.VerifyAsync();
+        if (verification.IsCompletedSuccessfully)
+            return;
+
+        await RunAsync(
+            ConnectionType.Interactive,
+            async () =>
+            {
+                await verification;
+                return true;
+            },
+            timeout,
+            isThrottled: false,
+            onLateResponse: null,
+            cancellationToken);
+    }
 
     private Task<T> SendAsync<T>(Func<RedisTarget, Task<T>> request) =>
         _sentinel?.RunAsync(request, KeyPrefix) ?? request(new RedisTarget(connection.GetDatabase(), KeyPrefix));

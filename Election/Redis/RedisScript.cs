@@ -16,22 +16,22 @@ internal sealed class RedisScript
 
     public static RedisScript Acquire { get; } = new("Lease", "Garnet", "Acquire");
 
-    public static RedisScript Renew { get; } = new("Lease", "Renew");
+    public static RedisScript Renew { get; } = new("Lease", "Renew") { SkipsServerCheck = true };
 
-    public static RedisScript Release { get; } = new("Lease", "Handover", "Release");
+    public static RedisScript Release { get; } = new("Lease", "Handover", "Release") { SkipsServerCheck = true };
 
     /// <summary>The renewal script for a leader whose term ends when its dedicated connection closes.</summary>
-    public static RedisScript RenewConnected { get; } = new("Lease", "PruneQueue", "Renew");
+    public static RedisScript RenewConnected { get; } = new("Lease", "PruneQueue", "Renew") { SkipsServerCheck = true };
 
     public static RedisScript Disconnected { get; } = new("Lease", "Handover", "Disconnected");
 
-    public static RedisScript Withdraw { get; } = new("Lease", "Handover", "Withdraw");
+    public static RedisScript Withdraw { get; } = new("Lease", "Handover", "Withdraw") { SkipsServerCheck = true };
 
     public static RedisScript ReadState { get; } = new("Lease", "ReadState") { IsThrottled = true };
 
     public static RedisScript Heartbeat { get; } = new("Lease", "Heartbeat") { IsThrottled = true };
 
-    public static RedisScript Leave { get; } = new("Lease", "Handover", "Leave");
+    public static RedisScript Leave { get; } = new("Lease", "Handover", "Leave") { SkipsServerCheck = true };
 
     public static RedisScript RemoveStale { get; } = new("Lease", "RemoveStale") { IsThrottled = true };
 
@@ -49,6 +49,12 @@ internal sealed class RedisScript
     /// Whether the script may be queued behind other requests, because no term depends on its latency.
     /// </summary>
     public bool IsThrottled { get; private init; }
+
+    /// <summary>
+    /// Whether the script runs without waiting for the <see cref="ServerCheck"/>, because it only extends or removes
+    /// what its candidate has written.
+    /// </summary>
+    public bool SkipsServerCheck { get; private init; }
 
     public string Text { get; }
 

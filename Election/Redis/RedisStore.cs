@@ -114,6 +114,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
     {
         Clock = _clock,
         RenewBlocking = _blockingRenewer is null ? null : _blockingRenewer.Renew,
+        StartCheck = _calls.Servers.VerifyIfConnectedAsync,
     };
 
     /// <inheritdoc/>
@@ -169,6 +170,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
             return RenewAnswer.Lost;
         }
 
+        _calls.Servers.ThrowIfRefused();
         var timeout = RequestTimeout.ForLease(leaseDuration);
         var replicationId = _confirmation is null
             ? null

@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Hosting;
@@ -9,10 +10,14 @@ namespace AspireElection.Hosting;
 /// services stop, so that the successor takes over while this node still serves requests.
 /// </summary>
 internal sealed class ElectionService(
-    Elections elections, IEnumerable<WorkloadController> controllers, WarmUp warmUp, ConfigurationWatcher configuration)
+    Elections elections,
+    IEnumerable<WorkloadController> controllers,
+    WarmUp warmUp,
+    ConfigurationWatcher configuration,
+    IServiceProvider services)
     : IHostedLifecycleService
 {
-    public Task StartingAsync(CancellationToken cancellationToken)
+    public async Task StartingAsync(CancellationToken cancellationToken)
     {
         foreach (var controller in controllers)
         {
@@ -21,7 +26,9 @@ internal sealed class ElectionService(
         }
 
         configuration.OnHostStarting();
-        return Task.CompletedTask;
+        using var detached = CallerContext.Leave();
+        await Task.WhenAll(elections.Candidates.Select(candidate => StartChecks.RunAsync(
+            candidate, services.GetKeyedServices<IReplicaCache>(candidate.Election), cancellationToken)));
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

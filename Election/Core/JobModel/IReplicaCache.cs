@@ -6,6 +6,9 @@ internal interface IReplicaCache
     /// <summary>Why this replica's copy has fallen behind, in full sentences, or null.</summary>
     string? Problem { get; }
 
+    /// <inheritdoc cref="Stores.StartCheck"/>
+    Task CheckAsync(CancellationToken cancellationToken);
+
     /// <summary>Called when a migration version first succeeds. Completes in bounded time, and never throws.</summary>
     Task OnMigratedAsync();
 }

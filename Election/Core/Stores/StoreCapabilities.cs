@@ -56,6 +56,9 @@ internal sealed record StoreCapabilities
     /// <summary>Null if every renewal needs the thread pool.</summary>
     public BlockingRenewal? RenewBlocking { get; init; }
 
+    /// <summary>Null if only a campaign finds out whether the server is unsuitable.</summary>
+    public StartCheck? StartCheck { get; init; }
+
     /// <summary>Whether the store obeys <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
     public bool CanFailOverOnDisconnect { get; init; }
 

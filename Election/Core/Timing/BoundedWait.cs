@@ -35,6 +35,13 @@ internal static class BoundedWait
         return task.WaitAsync(cancellationToken);
     }
 
+    /// <inheritdoc cref="AbandonOn{T}"/>
+    public static Task AbandonOn(this Task task, CancellationToken cancellationToken)
+    {
+        ObserveFailure(task);
+        return task.WaitAsync(cancellationToken);
+    }
+
     /// <summary>Waits for the duration or for cancellation, without throwing.</summary>
     /// <remarks>
     /// <c>Task.WhenAny</c> would observe a canceled delay on the thread pool, outside the context of a simulation.

@@ -1,3 +1,5 @@
+using StackExchange.Redis;
+
 namespace AspireElection.Stores.Redis;
 
 /// <summary>The meaning of the server's error responses, and how to fix each.</summary>
@@ -43,6 +45,12 @@ internal static class ErrorResponses
     /// <summary>Whether a description reports wrong credentials or a missing permission.</summary>
     public static bool IsDenial(string description) => Array.Exists(
         [NeedsPassword, WrongPassword, Denied], text => description.Contains(text, StringComparison.Ordinal));
+
+    /// <summary>
+    /// Whether the server or the client does not allow a command. Temporary states, such as LOADING, have other codes.
+    /// </summary>
+    public static bool IsUnavailableCommand(Exception exception) => exception is RedisCommandException ||
+        (exception is RedisServerException && exception.Message.Split(' ')[0] is "ERR" or "NOPERM");
 
     public static (string Problem, string Advice) Explain(string response)
     {

@@ -13,7 +13,7 @@ internal sealed class LazyRedisStore(
     Func<IConnectionMultiplexer> connect, Func<IConnectionMultiplexer, RedisStore> createStore, int confirmByReplicas)
     : DelegatingStore("redis"), IRedisLocation
 {
-    private volatile StoreCapabilities _capabilities = RedisStore.CommonCapabilities;
+    private volatile StoreCapabilities? _capabilities;
 
     /// <summary>The prefix of the store that will be created.</summary>
     public string KeyPrefix { get; init; } = "";
@@ -23,7 +23,8 @@ internal sealed class LazyRedisStore(
     public override string Promise => RedisStore.GetGuarantee(confirmByReplicas);
 
     /// <summary>Blocking renewals are added when the client is created, because they depend on its options.</summary>
-    internal override StoreCapabilities Capabilities => _capabilities;
+    internal override StoreCapabilities Capabilities =>
+        _capabilities ?? (field ??= RedisStore.CommonCapabilities with { StartCheck = CheckAsync });
 
     private LazyConnection<IElectionStore> Store =>
         field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Connect));
@@ -34,10 +35,13 @@ internal sealed class LazyRedisStore(
     protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) =>
         Store.OpenAsync(cancellationToken);
 
+    private async Task CheckAsync(CancellationToken cancellationToken) =>
+        await StoreCapabilities.Of(await OpenAsync(cancellationToken)).StartCheck!(cancellationToken);
+
     private RedisStore Connect()
     {
         var store = createStore(connect());
-        _capabilities = _capabilities with { RenewBlocking = StoreCapabilities.Of(store).RenewBlocking };
+        _capabilities = Capabilities with { RenewBlocking = StoreCapabilities.Of(store).RenewBlocking };
         return store;
     }
 }

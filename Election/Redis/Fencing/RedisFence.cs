@@ -26,6 +26,7 @@ public static class RedisFence
     /// Cancels the wait, not the write. The Redis client may have no timeout.
     /// </param>
     /// <exception cref="StaleTermException">The term is stale. Nothing was written.</exception>
+    /// <exception cref="StoreUnavailableException">The server is unsafe for a fence. Nothing was written.</exception>
     /// <exception cref="RedisException">
     /// The server was unreachable or returned an error. The write may have been applied.
     /// </exception>
@@ -47,6 +48,7 @@ public static class RedisFence
     /// <param name="expiry">The time to live, at least 1 ms; null for no expiry.</param>
     /// <param name="cancellationToken">Cancels the wait, not the write. The Redis client may have no timeout.</param>
     /// <exception cref="StaleTermException">The term is stale. Nothing was written.</exception>
+    /// <exception cref="StoreUnavailableException">The server is unsafe for a fence. Nothing was written.</exception>
     /// <exception cref="RedisException">
     /// The server was unreachable or returned an error. The write may have been applied.
     /// </exception>
@@ -63,6 +65,8 @@ public static class RedisFence
         ArgumentNullException.ThrowIfNull(entries);
         if (expiry is { } timeToLive)
             ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1), nameof(expiry));
+        var servers = ServerCheck.For(database.Multiplexer, database.Database, BootClock.Instance);
+        await servers.VerifyAsync().AbandonOn(cancellationToken);
         var target = new RedisTarget(database, keyPrefix: "");
         var response = await SendAsync(target, term, entries, expiry).WaitAsync(cancellationToken);
         ThrowIfRefused(response, term);

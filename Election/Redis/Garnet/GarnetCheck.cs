@@ -39,11 +39,10 @@ internal sealed class GarnetCheck
     {
         if (!await ProbeOnce(runId, key).WaitAsync(cancellationToken))
         {
-            var error = RedisErrors.Unavailable(
+            throw RedisErrors.Unsuitable(
                 _connection,
                 "is a Garnet server that does not run scripts atomically, which can elect two leaders; "
                 + $"start it with {RedisErrors.GarnetFlags}");
-            throw new StoreUnavailableException(error.Message) { IsUnsuitable = true };
         }
 
         lock (_lock)

@@ -46,6 +46,8 @@ internal sealed class CacheReplica<T> : IHostedService, IReplicaCache, IDisposab
 
     public string? Problem => _isFollowing ? _follower.Problem : null;
 
+    public Task CheckAsync(CancellationToken cancellationToken) => _cache.Shared.CheckAsync(cancellationToken);
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         StartFollowing();

@@ -6,6 +6,9 @@ internal interface ISharedValue
     /// <summary>Whether the client has no connection, so that a request would wait for its timeout.</summary>
     bool IsDisconnected => false;
 
+    /// <inheritdoc cref="Stores.StartCheck"/>
+    Task CheckAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Returns null if there is no value.</summary>
     /// <exception cref="StoreUnavailableException">The server is unavailable, or has refused the read.</exception>
     Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken);

@@ -20,6 +20,12 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
 
     public bool IsDisconnected => _connection.Opened is { Client.IsConnected: false };
 
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        var (client, _) = await _connection.OpenAsync(cancellationToken);
+        await CheckOf(client).VerifyIfConnectedAsync(cancellationToken);
+    }
+
     public async Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
@@ -92,6 +98,9 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
         return new Connection(client, sentinel);
     }
 
+    private static ServerCheck CheckOf(IConnectionMultiplexer client) =>
+        ServerCheck.For(client, client.GetDatabase().Database, BootClock.Instance);
+
     private static void WatchReconnects(IConnectionMultiplexer client, Action onReconnected, CancellationToken stopping)
     {
         client.ConnectionRestored += OnRestored;
@@ -143,6 +152,8 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
         var (client, sentinel) = await _connection.OpenAsync(cancellationToken);
         try
         {
+            await new ValueTask(CheckOf(client).VerifyAsync())
+                .WithTimeout(MaxRequestTime, BootClock.Instance, cancellationToken);
             var pending = sentinel?.RunAsync(request, location.KeyPrefix) ??
                 request(new RedisTarget(client.GetDatabase(), location.KeyPrefix));
             return await new ValueTask<RedisResult>(pending)

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using AspireElection.Timing;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>Refuses the servers of a client if they are unsafe, and remembers the result between requests.</summary>
+/// <remarks>
+/// A new connection can reach another server, so requests wait for a new check after a reconnect, and also after a
+/// refusal. An operator can reconfigure a server too, so an accepted one is checked again in the background.
+/// </remarks>
+internal sealed class ServerCheck
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ServerCheck>>
+        Shared = [];
+
+    private readonly Lock _lock = new();
+    private readonly IConnectionMultiplexer _client;
+    private readonly int _database;
+    private readonly TimeProvider _clock;
+    private TaskCompletionSource<string?>? _latest;
+    private long _startedAt;
+    private volatile bool _isAccepted;
+    private volatile string? _problem;
+
+    private ServerCheck(IConnectionMultiplexer client, int database, TimeProvider clock)
+    {
+        _client = client;
+        _database = database;
+        _clock = clock;
+        client.ConnectionRestored += (_, _) => OnReconnected();
+    }
+
+    /// <summary>Returns the check that all users of a client's database share.</summary>
+    public static ServerCheck For(IConnectionMultiplexer client, int database, TimeProvider clock) =>
+        Shared.GetOrCreateValue(client).GetOrAdd(database, _ => new ServerCheck(client, database, clock));
+
+    /// <summary>Completes when the servers are accepted. If they do not respond, throws the client's error.</summary>
+    /// <exception cref="StoreUnavailableException">The servers are refused.</exception>
+    public async Task VerifyAsync()
+    {
+        var check = StartIfDue();
+        if (!_isAccepted && await check is { } problem)
+            throw RedisErrors.Unsuitable(_client, problem);
+    }
+
+    /// <inheritdoc cref="StartCheck"/>
+    public Task VerifyIfConnectedAsync(CancellationToken cancellationToken) =>
+        _client.IsConnected ? VerifyAsync().AbandonOn(cancellationToken) : Task.CompletedTask;
+
+    /// <summary>Applies the last result, for a request that must not wait.</summary>
+    /// <exception cref="StoreUnavailableException">The servers are refused.</exception>
+    public void ThrowIfRefused()
+    {
+        _ = StartIfDue();
+        if (_problem is { } problem)
+            throw RedisErrors.Unsuitable(_client, problem);
+    }
+
+    private Task<string?> StartIfDue()
+    {
+        TaskCompletionSource<string?> check;
+        lock (_lock)
+        {
+            if (_latest is not null && _clock.GetElapsedTime(_startedAt) < LifetimeOf(_latest.Task))
+                return _latest.Task;
+
+            check = _latest = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _startedAt = _clock.GetTimestamp();
+        }
+
+        _ = DetachedTask.Start(() => RunAsync(check));
+        return check.Task;
+    }
+
+    /// <summary>A pending check is replaced too, because the application's client may have no timeout.</summary>
+    private TimeSpan LifetimeOf(Task check)
+    {
+        if (_isAccepted)
+            return Interval;
+
+        return check.IsCompleted ? TimeSpan.Zero : RequestTimeout.Max;
+    }
+
+    private async Task RunAsync(TaskCompletionSource<string?> check)
+    {
+        try
+        {
+            var problem = await FindProblemAsync();
+            lock (_lock)
+            {
+                if (_latest == check)
+                {
+                    _problem = problem;
+                    _isAccepted = problem is null;
+                }
+            }
+
+            check.SetResult(problem);
+        }
+        catch (Exception exception)
+        {
+            check.SetException(exception);
+            // No caller awaits a check in the background.
+            _ = check.Task.Exception;
+        }
+    }
+
+    private async Task<string?> FindProblemAsync()
+    {
+        using var untraced = Untraced.StartRequest();
+        return await DatabaseSelection.FindProblemAsync(_client, _database);
+    }
+
+    private void OnReconnected()
+    {
+        lock (_lock)
+        {
+            _latest = null;
+            _isAccepted = false;
+        }
+    }
+}
