@@ -38,7 +38,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public GarnetCheck Garnet { get; } = GarnetCheck.For(connection, clock);
 
-    public ServerCheck Servers { get; } = ServerCheck.For(connection, connection.GetDatabase().Database, clock);
+    public ServerCheck Servers { get; } =
+        ServerCheck.For(connection, connection.GetDatabase().Database, ServerRules.OnePrimary, clock);
 
     public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.For(connection);
 

@@ -43,6 +43,8 @@ internal sealed class RedisScript
 
     public static RedisScript ReadCache { get; } = new("ReadCache");
 
+    public static RedisScript Describe { get; } = new("Describe");
+
     public static RedisScript HoldKey { get; } = new("HoldKey");
 
     /// <summary>

@@ -14,29 +14,31 @@ internal sealed class ServerCheck
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ServerCheck>>
-        Shared = [];
+    private static readonly ConditionalWeakTable<
+        IConnectionMultiplexer, ConcurrentDictionary<(int Database, ServerRules Rules), ServerCheck>> Shared = [];
 
     private readonly Lock _lock = new();
     private readonly IConnectionMultiplexer _client;
     private readonly int _database;
+    private readonly ServerRules _rules;
     private readonly TimeProvider _clock;
     private TaskCompletionSource<string?>? _latest;
     private long _startedAt;
     private volatile bool _isAccepted;
     private volatile string? _problem;
 
-    private ServerCheck(IConnectionMultiplexer client, int database, TimeProvider clock)
+    private ServerCheck(IConnectionMultiplexer client, int database, ServerRules rules, TimeProvider clock)
     {
         _client = client;
         _database = database;
+        _rules = rules;
         _clock = clock;
         client.ConnectionRestored += (_, _) => OnReconnected();
     }
 
     /// <summary>Returns the check that all users of a client's database share.</summary>
-    public static ServerCheck For(IConnectionMultiplexer client, int database, TimeProvider clock) =>
-        Shared.GetOrCreateValue(client).GetOrAdd(database, _ => new ServerCheck(client, database, clock));
+    public static ServerCheck For(IConnectionMultiplexer client, int database, ServerRules rules, TimeProvider clock) =>
+        Shared.GetOrCreateValue(client).GetOrAdd((database, rules), _ => new(client, database, rules, clock));
 
     /// <summary>Completes when the servers are accepted. If they do not respond, throws the client's error.</summary>
     /// <exception cref="StoreUnavailableException">The servers are refused.</exception>
@@ -112,7 +114,12 @@ internal sealed class ServerCheck
     private async Task<string?> FindProblemAsync()
     {
         using var untraced = Untraced.StartRequest();
-        return await DatabaseSelection.FindProblemAsync(_client, _database);
+        var problem = await DatabaseSelection.FindProblemAsync(_client, _database);
+        if (problem is not null || _rules == ServerRules.Database)
+            return problem;
+
+        var primaries = await Primaries.ReadAsync(_client, _clock);
+        return Primaries.FindIndependent(_client, primaries);
     }
 
     private void OnReconnected()

@@ -65,7 +65,7 @@ public static class RedisFence
         ArgumentNullException.ThrowIfNull(entries);
         if (expiry is { } timeToLive)
             ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1), nameof(expiry));
-        var servers = ServerCheck.For(database.Multiplexer, database.Database, BootClock.Instance);
+        var servers = ServerCheck.For(database.Multiplexer, database.Database, ServerRules.OnePrimary, BootClock.Instance);
         await servers.VerifyAsync().AbandonOn(cancellationToken);
         var target = new RedisTarget(database, keyPrefix: "");
         var response = await SendAsync(target, term, entries, expiry).WaitAsync(cancellationToken);

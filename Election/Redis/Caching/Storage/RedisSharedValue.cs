@@ -99,7 +99,7 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
     }
 
     private static ServerCheck CheckOf(IConnectionMultiplexer client) =>
-        ServerCheck.For(client, client.GetDatabase().Database, BootClock.Instance);
+        ServerCheck.For(client, client.GetDatabase().Database, ServerRules.Database, BootClock.Instance);
 
     private static void WatchReconnects(IConnectionMultiplexer client, Action onReconnected, CancellationToken stopping)
     {
