@@ -38,8 +38,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public GarnetCheck Garnet { get; } = GarnetCheck.For(connection, clock);
 
-    public ServerCheck Servers { get; } =
-        ServerCheck.For(connection, connection.GetDatabase().Database, ServerRules.OnePrimary, clock);
+    public ServerCheck Servers { get; set; } =
+        ServerCheck.For(connection, connection.GetDatabase().Database, ServerRules.KeepsKeys, clock);
 
     public DeadConnectionTimeout? DeadConnectionTimeout { get; } = DeadConnectionTimeout.For(connection);
 

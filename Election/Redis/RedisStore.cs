@@ -105,6 +105,18 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
         init => _calls.KeyPrefix = KeyPrefixes.Validate(value);
     }
 
+    /// <inheritdoc cref="RedisStoreOptions.AllowEviction"/>
+    public bool AllowEviction
+    {
+        get;
+        init
+        {
+            field = value;
+            var rules = value ? ServerRules.OnePrimary : ServerRules.KeepsKeys;
+            _calls.Servers = ServerCheck.For(_multiplexer, _multiplexer.GetDatabase().Database, rules, _clock);
+        }
+    }
+
     /// <inheritdoc/>
     public string Kind => "redis";
 

@@ -23,6 +23,13 @@ public sealed class RedisStoreOptions
     /// </summary>
     public int ConfirmByReplicas { get; set; }
 
+    /// <summary>
+    /// Whether to use a server that has <c>maxmemory</c> and an <c>allkeys-*</c> policy. When such a server is full, it
+    /// can evict the lease, the fence and the job states, so that two nodes lead, a stale write succeeds or a job runs
+    /// again. The default, false, refuses it.
+    /// </summary>
+    public bool AllowEviction { get; set; }
+
     /// <param name="hasClient">Whether the application has passed an existing client.</param>
     internal IEnumerable<string> Validate(bool hasClient)
     {

@@ -51,6 +51,17 @@ internal static class Primaries
             + "list only one primary and its replicas in the connection string";
     }
 
+    public static string? FindEvicting(IConnectionMultiplexer client, List<ServerReport> primaries)
+    {
+        if (primaries.Find(server => server.EvictsAnyKey) is not { } evicting)
+            return null;
+
+        var name = RedisAddress.Of(client).Describe([evicting.Address]);
+        return $"can evict fences and job states, because {name} has maxmemory and maxmemory-policy {evicting.Policy}; "
+            + "set the policy to noeviction or volatile-lru, or use another server. To accept stale writes and "
+            + "repeated jobs, set RedisStoreOptions.AllowEviction, and pass allowEviction to RedisFence";
+    }
+
     private static bool IsOfPrimary(Task<ServerReport> report) =>
         report is { IsCompletedSuccessfully: true, Result.IsPrimary: true };
 

@@ -33,12 +33,11 @@ internal sealed class ServerCheck
         _database = database;
         _rules = rules;
         _clock = clock;
-        client.ConnectionRestored += (_, _) => OnReconnected();
     }
 
     /// <summary>Returns the check that all users of a client's database share.</summary>
     public static ServerCheck For(IConnectionMultiplexer client, int database, ServerRules rules, TimeProvider clock) =>
-        Shared.GetOrCreateValue(client).GetOrAdd((database, rules), _ => new(client, database, rules, clock));
+        Shared.GetValue(client, Watch).GetOrAdd((database, rules), _ => new(client, database, rules, clock));
 
     /// <summary>Completes when the servers are accepted. If they do not respond, throws the client's error.</summary>
     /// <exception cref="StoreUnavailableException">The servers are refused.</exception>
@@ -60,6 +59,18 @@ internal sealed class ServerCheck
         _ = StartIfDue();
         if (_problem is { } problem)
             throw RedisErrors.Unsuitable(_client, problem);
+    }
+
+    /// <summary>This handler precedes those of the stores, so that their reaction to a reconnect is checked.</summary>
+    private static ConcurrentDictionary<(int, ServerRules), ServerCheck> Watch(IConnectionMultiplexer client)
+    {
+        ConcurrentDictionary<(int, ServerRules), ServerCheck> checks = [];
+        client.ConnectionRestored += (_, _) =>
+        {
+            foreach (var check in checks.Values)
+                check.OnReconnected();
+        };
+        return checks;
     }
 
     private Task<string?> StartIfDue()
@@ -119,7 +130,11 @@ internal sealed class ServerCheck
             return problem;
 
         var primaries = await Primaries.ReadAsync(_client, _clock);
-        return Primaries.FindIndependent(_client, primaries);
+        problem = Primaries.FindIndependent(_client, primaries);
+        if (problem is not null || _rules == ServerRules.OnePrimary)
+            return problem;
+
+        return Primaries.FindEvicting(_client, primaries);
     }
 
     private void OnReconnected()

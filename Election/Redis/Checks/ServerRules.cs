@@ -8,4 +8,7 @@ internal enum ServerRules
 
     /// <summary>Every node uses the same primary.</summary>
     OnePrimary,
+
+    /// <summary>A full server keeps the keys that have no expiry.</summary>
+    KeepsKeys,
 }

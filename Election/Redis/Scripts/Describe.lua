@@ -4,4 +4,6 @@ local function read(section, field)
   return type(info) == 'string' and string.match(info, '\n' .. field .. ':([%w-]+)') or ''
 end
 
-return {read('replication', 'role'), read('server', 'run_id')}
+return {
+  read('replication', 'role'), read('server', 'run_id'), read('memory', 'maxmemory'), read('memory', 'maxmemory_policy')
+}
