@@ -15,8 +15,6 @@ internal static class SqliteSibling
 {
     public const string Suffix = "-election";
 
-    private const string UriScheme = "file:";
-
     /// <summary>Returns a function that creates connections to the file, or null if the database has no file.</summary>
     public static Func<DbConnection>? Locate(DbConnection application)
     {
@@ -24,14 +22,13 @@ internal static class SqliteSibling
             $"The connection is a {application.GetType().Name}, which has no provider factory; call UseSql instead.");
         var settings = factory.CreateConnectionStringBuilder() ?? [];
         settings.ConnectionString = application.ConnectionString;
-        var mode = Read(settings, "Mode");
-        if (mode == "Memory" || NameSibling(Read(settings, "Data Source")) is not { } sibling)
+        if (SqliteSource.FindFile(settings.ConnectionString) is not { } source)
             return null;
-        settings["Data Source"] = sibling;
+        settings["Data Source"] = NameSibling(source);
         // A shared cache reports locks instead of waiting for them.
         settings.Remove("Cache");
         // This mode guards the application's file against accidental creation, but the election's must be created.
-        if (mode == "ReadWrite")
+        if (Read(settings, "Mode") == "ReadWrite")
             settings.Remove("Mode");
         var connectionString = settings.ConnectionString;
         return () =>
@@ -78,17 +75,12 @@ internal static class SqliteSibling
     private static string Read(DbConnectionStringBuilder settings, string key) =>
         settings.TryGetValue(key, out var value) ? $"{value}" : string.Empty;
 
-    private static string? NameSibling(string source)
+    private static string NameSibling(string source)
     {
-        if (source is "" or ":memory:")
-            return null;
-        if (!source.StartsWith(UriScheme, StringComparison.OrdinalIgnoreCase))
+        if (!source.StartsWith(SqliteSource.UriScheme, StringComparison.OrdinalIgnoreCase))
             return FollowLink(source) + Suffix;
         var parts = source.Split('#')[0].Split('?', 2);
         var query = parts is [_, var text] ? text.Split('&') : [];
-        if (parts[0][UriScheme.Length..] is "" or ":memory:" || query.Contains("mode=memory") ||
-            query.Contains("vfs=memdb"))
-            return null;
         return $"{parts[0]}{Suffix}?{string.Join('&', query.Except(["cache=shared", "mode=rw"]))}".TrimEnd('?');
     }
 

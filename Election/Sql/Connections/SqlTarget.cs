@@ -52,7 +52,7 @@ internal sealed record SqlTarget(
         if (string.IsNullOrWhiteSpace(connection.ConnectionString))
             throw new UnusableConnectionException("The connection string is empty; check the configuration.");
         var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
-        var description = dialect.Kind == SqlDialect.Sqlite ? DescribeFile(settings) : DescribeServer(connection);
+        var description = dialect.Kind == SqlDialect.Sqlite ? DescribeFile(connection) : DescribeServer(connection);
         var isDoubtful = dialect.Kind != SqlDialect.Sqlite && HasDoubtfulAddress(settings);
         if (isDoubtful)
             description = DoubtfulAddress.Placeholder;
@@ -76,13 +76,10 @@ internal sealed record SqlTarget(
         int.TryParse(Find(settings, synonyms), CultureInfo.InvariantCulture, out var value) && value > 0 ? value : null;
 
     /// <summary>An in-memory database ends with each connection, so every node would elect itself.</summary>
-    private static string DescribeFile(DbConnectionStringBuilder settings) =>
-        Find(settings, "DataSource", "Filename", "FullUri", "Uri") is { Length: > 0 } file &&
-        !file.Contains(":memory:", StringComparison.OrdinalIgnoreCase) &&
-        !settings.ConnectionString.Contains("mode=memory", StringComparison.OrdinalIgnoreCase)
-            ? file
-            : throw new UnusableConnectionException(
-                "The SQLite database is in memory or temporary; name a file, or call UseInProcess instead.");
+    private static string DescribeFile(DbConnection connection) =>
+        SqliteSource.FindFile(connection.ConnectionString) ?? throw new UnusableConnectionException(
+            "The SQLite database of the connection string is in memory or temporary, so every process would lead; " +
+            "name a file in Data Source, without Mode=Memory or Vfs=memdb, or call UseInProcess instead.");
 
     /// <summary>A password can end up in either name by mistake, and both appear in every error.</summary>
     private static string DescribeServer(DbConnection connection)

@@ -127,6 +127,9 @@ public sealed class UseDbContextTests : IDisposable
     [InlineData("Data Source=shop;Mode=Memory;Cache=Shared", null)]
     [InlineData("Data Source=file::memory:?cache=shared", null)]
     [InlineData("Data Source=file:shop?mode=memory&cache=shared", null)]
+    [InlineData("Data Source=shop.db;Vfs=memdb", null)]
+    [InlineData("Data Source=file:/shop?vfs=memdb", null)]
+    [InlineData("Data Source=file:", null)]
     public void The_sibling_is_derived_from_the_connection_string(string application, string? expected)
     {
         using var connection = new SqliteConnection(application);

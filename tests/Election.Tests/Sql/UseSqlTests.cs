@@ -150,8 +150,31 @@ public sealed class UseSqlTests : IDisposable
     [InlineData("Filename=file::memory:?cache=shared")]
     [InlineData("DataSource=file:shop?mode=memory")]
     [InlineData("Cache=Shared")]
+    [InlineData("Data Source=shop; Mode = Memory")]
+    [InlineData("Data Source=shop.db;Vfs=memdb")]
+    [InlineData("Data Source=file:/shop?vfs=memdb")]
+    [InlineData("Data Source=file:/shop?cache=shared&vfs=mem%64b")]
+    [InlineData("Data Source=file:")]
+    [InlineData("Data Source=file:?cache=shared")]
+    [InlineData("Data Source=file://localhost")]
+    [InlineData("Data Source=file:%3Amemory%3A")]
     public void An_in_memory_SQLite_database_is_refused(string connectionString) =>
         Assert.Contains("in memory", GetError(_ => new SqliteConnection(connectionString)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("Data Source=memdb")]
+    [InlineData("Data Source=vfs=memdb.db")]
+    [InlineData("Data Source=shop.db;Vfs=unix-dotfile")]
+    [InlineData("Data Source=file:shop.db?mode=rwc")]
+    [InlineData("Data Source=file:///var/lib/shop.db")]
+    [InlineData("Data Source=file://localhost/var/lib/shop.db")]
+    public void A_SQLite_file_is_accepted_in_any_spelling(string connectionString)
+    {
+        using var host =
+            Build(builder => builder.AddElection("shop").UseSql(_ => new SqliteConnection(connectionString)));
+
+        Assert.Equal("sql", host.GetElection("shop").Store.Kind);
+    }
 
     [Theory]
     [InlineData("Server=db;Database=shop Password=s3cret")]
