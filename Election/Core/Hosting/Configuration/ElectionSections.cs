@@ -10,6 +10,8 @@ internal sealed class ElectionSections(IConfiguration? configuration, IConfigura
     public const string Root = "AspireElection";
     public const string Jobs = "Jobs";
 
+    private readonly ConfiguredValues _values = new(configuration);
+
     /// <summary>Returns the section of all elections, followed by that of one, which takes precedence.</summary>
     public static ElectionSections Of(IConfiguration? configuration, string election, IEnumerable<string> elections) =>
         new(configuration, configuration?.GetSection(Root) is { } root ? [[root], Of(root, election, elections)] : []);
@@ -31,16 +33,10 @@ internal sealed class ElectionSections(IConfiguration? configuration, IConfigura
 
     /// <summary>Returns the value of a key in the last section that has one. An empty value is unset.</summary>
     public ConfiguredValue? Find(string key) =>
-        levels.Select(level => level.Select(section => section.GetSection(key)).MaxBy(Precedence))
-            .LastOrDefault(entry => !string.IsNullOrWhiteSpace(entry?.Value)) is { } found
-            ? new ConfiguredValue(found.Path, found.Value!.Trim())
-            : null;
+        levels.Select(level => _values.Find(level.Select(section => section.GetSection(key))))
+            .LastOrDefault(value => value is not null);
 
     /// <summary>The exact name is first, so that it takes precedence within one provider.</summary>
     private static IConfigurationSection[] Of(IConfigurationSection parent, string name, IEnumerable<string> names) =>
         [parent.GetSection(name), .. parent.GetChildren().Where(child => Matches(child.Key, name, names))];
-
-    private int Precedence(IConfigurationSection entry) => entry.Value is null
-        ? int.MinValue
-        : ConfigurationProviders.Of(configuration).FindLastIndex(provider => provider.TryGet(entry.Path, out _));
 }
