@@ -41,8 +41,13 @@ internal static class WorkloadFactory
         ];
         var partitions = partitioned.Define(clock);
         List<WorkDefinition> all = [.. leaderWork, .. partitions.Select(definition => definition.Work)];
-        var overrides = JobConfiguration.Read(
-            services.GetService<IConfiguration>(), candidate, all, ElectionName.AllOf(services));
+        var configuration = services.GetService<IConfiguration>();
+        var elections = ElectionName.AllOf(services);
+        // The host's start would be too late for this check, because a wait for a job starts the candidate earlier.
+        if (configuration is not null)
+            new MisspelledKeys(configuration, election, elections, [.. all.Select(work => work.Name)]).ThrowIfAny();
+
+        var overrides = JobConfiguration.Read(configuration, candidate, all, elections);
         all.ForEach(work => work.Override = overrides[work.Name]);
         if (all.Count > 0)
         {
@@ -62,7 +67,7 @@ internal static class WorkloadFactory
         if (migrations is { Override.IsDisabled: false })
         {
             leaderWork.Remove(migrations);
-            var name = MigrationElection.NameOf(election, isTaken: ElectionName.AllOf(services).Contains);
+            var name = MigrationElection.NameOf(election, isTaken: elections.Contains);
             var lease = new MigrationElection(name, candidate, options);
             migrator = new Migrator(candidate, context, (JobDefinition)migrations, lease, store as IDatabaseStore);
         }

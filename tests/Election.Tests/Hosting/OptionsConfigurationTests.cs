@@ -87,18 +87,11 @@ public sealed class OptionsConfigurationTests
     }
 
     [Theory]
-    [InlineData("LeaseDuraton=5s", "LeaseDuraton", "Did you mean 'LeaseDuration'?")]
-    [InlineData("shop:lease=5s", "shop:lease", "Did you mean 'LeaseDuration'?")]
-    [InlineData("shpo:Standby=true", "shpo", "Did you mean 'shop'?")]
+    [InlineData("shpo:Priority=1", "shpo", "Did you mean 'shop'?")]
     [InlineData("Jobs:claenup:Enabled=false", "Jobs:claenup", "Did you mean 'cleanup'?")]
-    [InlineData("shop:Jobs:cleanup:Enable=false", "shop:Jobs:cleanup:Enable", "Did you mean 'Enabled'?")]
     [InlineData(
-        "Jobs:cleanup:Password=secret", "Jobs:cleanup:Password",
+        "Jobs:cleanup:Login:Password=secret", "Jobs:cleanup:Login",
         "Known here: Enabled, Schedule, TimeZone, StartWithin, GracePeriod.")]
-    [InlineData(
-        "Jobs:cleanup=false",
-        "Jobs:cleanup",
-        "Set 'AspireElection:Jobs:cleanup:Schedule' or 'AspireElection:Jobs:cleanup:Enabled'.")]
     [InlineData(
         "Jobs:cleanup:Schedule:0=0 2 * * *",
         "Jobs:cleanup:Schedule:0",
@@ -107,7 +100,7 @@ public sealed class OptionsConfigurationTests
         "shop:LeaseDuration:Seconds=5",
         "shop:LeaseDuration:Seconds",
         "Give 'AspireElection:shop:LeaseDuration' a single value.")]
-    public async Task An_unknown_key_logs_one_warning_that_suggests_the_nearest(
+    public async Task An_unknown_section_logs_one_warning_that_suggests_the_nearest(
         string setting, string key, string advice)
     {
         await using var replica = await ConfiguredReplica.Create(

@@ -12,6 +12,8 @@ internal sealed class ElectionSections(IConfiguration? configuration, IConfigura
 
     private readonly ConfiguredValues _values = new(configuration);
 
+    public IEnumerable<IConfigurationSection> All => levels.SelectMany(level => level);
+
     /// <summary>Returns the section of all elections, followed by that of one, which takes precedence.</summary>
     public static ElectionSections Of(IConfiguration? configuration, string election, IEnumerable<string> elections) =>
         new(configuration, configuration?.GetSection(Root) is { } root ? [[root], Of(root, election, elections)] : []);
