@@ -5,7 +5,8 @@ namespace AspireElection.Tests;
 
 /// <summary>
 /// Keeps the tests, and every process that they start, away from the proxy and the servers that a developer's shell
-/// names for other applications.
+/// names for other applications. It also hides that a build agent is a container, in which the manual's examples would
+/// refuse the file store's default folder.
 /// </summary>
 internal static class ShellEnvironment
 {
@@ -16,6 +17,9 @@ internal static class ShellEnvironment
         ProxyBypass.Apply();
         foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(NamesServer))
             Environment.SetEnvironmentVariable(name, null);
+
+        Environment.SetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER", null);
+        Environment.SetEnvironmentVariable("KUBERNETES_SERVICE_HOST", null);
     }
 
     private static bool NamesServer(string variable) =>

@@ -15,14 +15,16 @@ namespace AspireElection.DemoPlumbing.Stores;
 /// <param name="kind">
 /// <c>redis</c>, <c>postgres</c>, <c>etcd</c>, <c>kubernetes</c>, <c>file</c>, <c>quorum</c> or <c>memory</c>.
 /// </param>
-/// <param name="folder">The folder of the file store. It is set even if another store is selected.</param>
+/// <param name="folder">The folder of the file store, even if another is selected, or null for the default.</param>
 /// <param name="addresses">The connection strings of all configured servers.</param>
 /// <param name="cluster">The options of the Kubernetes store, or null if another store is selected.</param>
-internal sealed class StoreChoice(string kind, string folder, ConnectionStrings addresses, KubernetesOptions? cluster)
+internal sealed class StoreChoice(string kind, string? folder, ConnectionStrings addresses, KubernetesOptions? cluster)
 {
     public string Kind => kind;
 
-    public string Folder => folder;
+    public string Folder => folder ?? FileStore.DefaultFolder;
+
+    public bool HasExplicitFolder => folder is not null;
 
     public ConnectionStrings Addresses => addresses;
 
@@ -35,7 +37,7 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         "postgres" => DescribeDatabase(new NpgsqlConnectionStringBuilder(addresses.Postgres)),
         "etcd" => $"etcd at {addresses.Etcd}",
         "kubernetes" => $"kubernetes at {cluster}",
-        "file" => $"file in {folder}",
+        "file" => $"file in {Folder}",
         _ => kind,
     };
 
@@ -106,10 +108,10 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         }
     }
 
-    private static string ReadFolder(SettingValues given, List<string> problems)
+    private static string? ReadFolder(SettingValues given, List<string> problems)
     {
         if (given[SharedSettings.LockDirectory] is not { } folder)
-            return FileStore.DefaultFolder;
+            return null;
         if (File.Exists(folder.Text))
             problems.Add($"{folder.Source} is '{folder.Text}', which is a file; allowed: a folder");
         return Path.GetFullPath(folder.Text);

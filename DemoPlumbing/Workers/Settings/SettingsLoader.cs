@@ -1,4 +1,5 @@
 using AspireElection.DemoPlumbing.Settings;
+using AspireElection.Hosting;
 using AspireElection.Stores.Files;
 
 namespace AspireElection.Workers.Settings;
@@ -20,7 +21,10 @@ internal static class SettingsLoader
         var (settings, readProblems, help) =
             SettingsReader.Read(arguments, Environment.GetEnvironmentVariable, key => files[key], configuration);
         var problems = readProblems.ToList();
-        if (settings is { ClaimsPeer: true })
+        var isDevelopment = environment.Equals(Environments.Development, StringComparison.OrdinalIgnoreCase);
+        if (settings is not null && !isDevelopment && FindUnsafeFolder(settings) is { } unsafeFolder)
+            problems.Add(unsafeFolder);
+        else if (settings is { ClaimsPeer: true })
             PeerSlot.Claim(settings, problems);
         else if (settings is { Quorum: not null } && problems.Count == 0)
             PeerSlot.Reserve(settings);
@@ -36,6 +40,18 @@ internal static class SettingsLoader
         }
 
         return problems.Count == 0 ? settings : null;
+    }
+
+    /// <summary>Describes a folder that the library refuses outside Development, under the name of its flag.</summary>
+    private static string? FindUnsafeFolder(WorkerSettings settings)
+    {
+        if (settings.Store is { Kind: "file", HasExplicitFolder: false } && ContainerSigns.Find() is { } sign)
+        {
+            return $"{SharedSettings.LockDirectory.Flag} is required with the file store in a container ({sign}); " +
+                "allowed: a folder on a volume that all workers share";
+        }
+
+        return null;
     }
 
     private static bool TryAddFile(ConfigurationManager files, string file)

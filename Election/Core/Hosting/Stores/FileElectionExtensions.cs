@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Files;
-using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
@@ -17,10 +18,14 @@ public static class FileElectionExtensions
     /// A local folder that all nodes share. The default is <see cref="FileStore.DefaultFolder"/>.
     /// </param>
     /// <returns>The builder, for chaining.</returns>
+    /// <remarks>
+    /// In a container outside the Development environment, the host fails to start with an
+    /// <see cref="OptionsValidationException"/> if there is no folder.
+    /// </remarks>
     public static ElectionBuilder UseFile(this ElectionBuilder election, string? folder = null)
     {
         ArgumentNullException.ThrowIfNull(election);
-        return election.UseStore(_ => new FileStore(folder ?? FileStore.DefaultFolder, BootClock.Instance));
+        return election.UseStore(services => CreateStore(services, election.Election, folder));
     }
 
     /// <summary>
@@ -41,10 +46,25 @@ public static class FileElectionExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var options = new FileStoreOptions();
         configure(options);
-        return election.UseStore(_ =>
+        return election.UseStore(services =>
         {
             StoreOptionsErrors.ThrowIfAny<FileStoreOptions>(election.Election, options.Validate());
-            return new FileStore(options.Folder);
+            return CreateStore(services, election.Election, options.Folder);
         });
+    }
+
+    private static FileStore CreateStore(IServiceProvider services, string election, string? folder)
+    {
+        var isDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+        if (folder is null && !isDevelopment && ContainerSigns.Find() is { } sign)
+        {
+            throw StoreOptionsErrors.Create<FileStoreOptions>(
+                election,
+                $"{nameof(FileStoreOptions.Folder)} is not set, and this process runs in a container ({sign}), so " +
+                "each replica would lead in its own temporary folder; pass UseFile a folder on a volume that all " +
+                "nodes share, or choose another store. To try it in one container, use the Development environment");
+        }
+
+        return new FileStore(folder);
     }
 }
