@@ -26,8 +26,8 @@ internal static class StartCommand
                 $"{command} --store kubernetes --namespace {store.Cluster!.Namespace}   # use the same KUBECONFIG as " +
                 "the election page",
             "quorum" =>
-                $"{command} --store quorum --peers {Quote(Peers(settings.Quorum!))}   # use the same " +
-                "ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running",
+                $"{command} --store quorum --data-dir quorum-data --peers {Quote(Peers(settings.Quorum!))}   # use " +
+                "the same ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running",
             _ => $"{command} --store postgres   # use the same DATABASE_URL as the election page",
         };
     }

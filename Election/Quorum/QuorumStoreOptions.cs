@@ -1,3 +1,5 @@
+using AspireElection.Stores.Quorum.Storage;
+
 namespace AspireElection.Stores.Quorum;
 
 /// <summary>Options of the quorum store: the identity of this peer, and the cluster that it belongs to.</summary>
@@ -18,7 +20,8 @@ public sealed class QuorumStoreOptions
 
     /// <summary>
     /// The directory that stores the term, vote and log, in one subfolder per peer. Required. It must be on a local
-    /// disk and must never be copied or restored from a backup.
+    /// disk and must never be copied or restored from a backup. Only the Development environment accepts one in the
+    /// temporary folder.
     /// </summary>
     public string? DataDirectory { get; set; }
 
@@ -33,7 +36,8 @@ public sealed class QuorumStoreOptions
     /// <summary>Validates these options and converts them to those of the store.</summary>
     /// <param name="election">The name of the election, for error messages.</param>
     /// <param name="electionNodeId">The node ID in that election.</param>
-    internal QuorumOptions Resolve(string election, string electionNodeId)
+    /// <param name="isDevelopment">Whether the host runs in the Development environment.</param>
+    internal QuorumOptions Resolve(string election, string electionNodeId, bool isDevelopment)
     {
         var resolved = new QuorumOptions
         {
@@ -47,6 +51,15 @@ public sealed class QuorumStoreOptions
         if (string.IsNullOrWhiteSpace(DataDirectory))
             problems.Add($"{nameof(DataDirectory)} is not set; set it to a persistent folder on a local disk");
         StoreOptionsErrors.ThrowIfAny<QuorumStoreOptions>(election, problems);
+        if (!isDevelopment && TemporaryDirectory.Contains(resolved.DataDirectory))
+        {
+            throw StoreOptionsErrors.Create<QuorumStoreOptions>(
+                election,
+                $"{nameof(DataDirectory)} is '{DataDirectory}', which is in the temporary folder, so this peer could " +
+                "vote twice after that is cleaned; set it to a persistent folder on a local disk, and move this " +
+                "peer's subfolder there if it has one. For a test, use the Development environment");
+        }
+
         return resolved;
     }
 }

@@ -1,6 +1,7 @@
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Hosting;
 using AspireElection.Stores.Files;
+using AspireElection.Stores.Quorum.Storage;
 
 namespace AspireElection.Workers.Settings;
 
@@ -49,6 +50,12 @@ internal static class SettingsLoader
         {
             return $"{SharedSettings.LockDirectory.Flag} is required with the file store in a container ({sign}); " +
                 "allowed: a folder on a volume that all workers share";
+        }
+
+        if (settings.Quorum is { DataDirectory: var folder } && TemporaryDirectory.Contains(folder))
+        {
+            return $"{SettingsTable.DataDirectory.Flag} is '{folder}', which is in the temporary folder; " +
+                "allowed: a persistent folder, unless DOTNET_ENVIRONMENT is Development";
         }
 
         return null;

@@ -41,11 +41,6 @@ internal sealed class PeerFolder : IDisposable
 
     public string Root { get; }
 
-    /// <summary>Whether the folder is inside the temporary directory, which many systems clear at boot.</summary>
-    public bool IsTemporary => Root.StartsWith(
-        Path.TrimEndingDirectorySeparator(Path.GetTempPath()) + Path.DirectorySeparatorChar,
-        OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase);
-
     public string GetLogPath(string election) => Path.Combine(Root, ToFolderName(election), "log");
 
     public void Dispose() => _lock.Dispose();

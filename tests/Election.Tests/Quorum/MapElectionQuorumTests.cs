@@ -129,7 +129,7 @@ public sealed class MapElectionQuorumTests : IAsyncDisposable
             _peers[$"p{number}"] = new Uri($"http://127.0.0.1:{FreePorts.Next()}");
         foreach (var (id, address) in _peers)
         {
-            var builder = WebApplication.CreateSlimBuilder();
+            var builder = WebApplication.CreateSlimBuilder(["--environment=Development"]);
             builder.WebHost.UseUrls(address.GetLeftPart(UriPartial.Authority));
             builder.Logging.ClearProviders().AddProvider(_log).SetMinimumLevel(LogLevel.Warning);
             builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromMinutes(1));

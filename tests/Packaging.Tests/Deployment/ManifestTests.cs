@@ -193,6 +193,8 @@ public sealed class ManifestTests : IDisposable
         info.Environment.Clear();
         info.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
         info.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
+        // As in a container, the volumes must be outside the temporary folder.
+        info.Environment["TMPDIR"] = Directory.CreateDirectory(Path.Combine(_folder, "tmp")).FullName;
         // Each volume becomes a directory, which is shared by all volumes with the same name.
         var volumes = manifest.Volumes(container)
             .ToDictionary(v => v.Value, v => Directory.CreateDirectory(Path.Combine(_folder, v.Key)).FullName);

@@ -13,7 +13,7 @@ public sealed class WorkerPackageTests
         using Microsoft.Extensions.Hosting;
 
         typeof(QuorumElectionExtensions).Assembly.GetTypes();
-        var builder = Host.CreateApplicationBuilder();
+        var builder = Host.CreateApplicationBuilder(["--environment=Development"]);
         var leads = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         builder.AddElection("jobs", o => o.Callbacks.BecameLeader = _ => leads.TrySetResult()).UseQuorum(o =>
         {

@@ -17,7 +17,7 @@ public sealed class UnsupportedStoreTests
         using var absent = new RefusingPort();
         using var folder = new LockFolder();
         var address = new Uri($"http://127.0.0.1:{absent.Port}");
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Services.AddSingleton<PartitionJournal>();
         var election = builder.AddElection("shop", options => options.NodeId = "a")
             .AddPartitionedService<PartitionJournal.Service>(4);

@@ -58,6 +58,7 @@ internal sealed class PartitionablePeers : IAsyncDisposable
         _processes[id] = new WorkerProcess(
             $"--store quorum --node-id {id} --peers {list} --data-dir \"{_folder}\" " +
             $"--status-line false {_flags} {extraFlags}",
+            "DOTNET_ENVIRONMENT=Development",
             $"ELECTION_CLUSTER_KEY={key ?? Key}",
             $"ELECTION_ADMIN_TOKEN={Node.AdminToken}");
     }

@@ -21,6 +21,17 @@ public sealed class AppHostProcessTests
     }
 
     [Fact]
+    public async Task The_quorum_store_outside_Development_makes_the_AppHost_exit_with_code_2_and_print_one_line()
+    {
+        var environment = new Dictionary<string, string> { ["DOTNET_ENVIRONMENT"] = "Staging" };
+        using var host = new AppHostProcess(environment, "--store", "quorum");
+        await host.WaitForExitAsync(Wait.Startup);
+
+        Assert.Equal(2, host.ExitCode);
+        Assert.Matches("^--store quorum: .*Staging.*Development$", Assert.Single(host.Errors, l => l.Length > 0));
+    }
+
+    [Fact]
     public async Task All_invalid_AppHost_flags_are_reported_together()
     {
         using var host =

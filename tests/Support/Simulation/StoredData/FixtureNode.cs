@@ -22,7 +22,9 @@ internal sealed class FixtureNode : IAsyncDisposable
 
     private readonly ConcurrentQueue<string> _runs = new();
     private readonly LockFolder _folder = new();
-    private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(null);
+    /// <summary>Only the Development environment accepts a temporary data folder for the quorum store.</summary>
+    private readonly HostApplicationBuilder _builder =
+        Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
     private IHost? _host;
 
     public FixtureNode(string id, FixtureStore store, DateTimeOffset cronTime)

@@ -23,7 +23,9 @@ internal sealed class QuorumTestbed(int peers) : LedgerTestbed
         $"--data-dir \"{Folder}\" --peers " +
         $"{string.Join(',', _peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"))}";
 
-    public override IEnumerable<string> Variables(int port) => [$"ELECTION_CLUSTER_KEY={Key}"];
+    /// <summary>Only the Development environment accepts a temporary data folder.</summary>
+    public override IEnumerable<string> Variables(int port) =>
+        [$"ELECTION_CLUSTER_KEY={Key}", "DOTNET_ENVIRONMENT=Development"];
 
     public override Task<IElectionStore> OpenStoreAsync() =>
         Task.FromResult<IElectionStore>(new ReadOnlyQuorumStore(new QuorumClient(_peers, [], Key, BootClock.Instance)));
