@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Transactions;
 using AspireElection.Stores.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
@@ -9,6 +10,9 @@ namespace AspireElection.Fencing;
 /// <summary>Fences the transaction that a context already has: its own, an enlisted one or an ambient one.</summary>
 internal static class ContextFence
 {
+    private static readonly FieldInfo? IsOwned =
+        typeof(RelationalTransaction).GetField("_transactionOwned", BindingFlags.Instance | BindingFlags.NonPublic);
+
     /// <summary>Returns false for the in-memory provider, which has no transactions and no other process.</summary>
     /// <exception cref="InvalidOperationException">The provider is another one that is not relational.</exception>
     public static bool IsRequired(DatabaseFacade database) =>
@@ -18,39 +22,19 @@ internal static class ContextFence
     public static bool HasTransaction(DatabaseFacade database) =>
         database.CurrentTransaction is not null || GetSystemTransaction(database) is not null;
 
+    public static Transaction? GetSystemTransaction(DatabaseFacade database) =>
+        database.GetService<IDbContextTransactionManager>() is ITransactionEnlistmentManager connection
+            ? connection.EnlistedTransaction ?? connection.CurrentAmbientTransaction
+            : null;
+
     /// <summary>A stale term rolls the transaction back, so that a caller cannot catch the error and commit.</summary>
-    /// <param name="database">The context's database.</param>
-    /// <param name="term">The writer's term.</param>
-    /// <param name="options">The fence table and the idle timeout.</param>
-    /// <param name="endsThroughContext">
-    /// Whether EF Core is known to see the transaction end. It does not if the application has attached it.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    public static async Task FenceAsync(
-        DatabaseFacade database,
-        Term term,
-        SqlFenceOptions options,
-        bool endsThroughContext,
-        CancellationToken cancellationToken)
+    public static Task FenceAsync(
+        DatabaseFacade database, Term term, SqlFenceOptions options, CancellationToken cancellationToken)
     {
         var table = new FenceTable(database.GetDbConnection(), options);
+        GuardedTransactions.Observe(database);
         if (database.CurrentTransaction is { } transaction)
-        {
-            try
-            {
-                await table.FenceAsync(transaction.GetDbTransaction(), term, cancellationToken);
-                if (endsThroughContext)
-                    await GuardedTransactions.GuardAsync(database, table, checksCommit: true, cancellationToken);
-                else
-                    GuardedTransactions.CheckBeforeCommit(database, table);
-                return;
-            }
-            catch
-            {
-                await SqlFence.RollBackAsync(transaction.RollbackAsync);
-                throw;
-            }
-        }
+            return FenceAsync(transaction, table, term, cancellationToken);
 
         var system = GetSystemTransaction(database) ?? throw new InvalidOperationException(
             "The context has no transaction to fence. Begin one first, or call BeginFencedTransactionAsync, " +
@@ -62,10 +46,58 @@ internal static class ContextFence
                 "call BeginFencedTransactionAsync or ExecuteFencedAsync.");
         }
 
+        return FenceAsync(database, system, table, term, cancellationToken);
+    }
+
+    private static async Task FenceAsync(
+        IDbContextTransaction transaction, FenceTable table, Term term, CancellationToken cancellationToken)
+    {
+        var inner = transaction.GetDbTransaction();
+        var earlier = GuardedTransactions.Find(transaction);
+        var guard = earlier ?? table.CreateGuard(inner, term);
+        var isBegunByContext = IsBegunByContext(transaction);
+        try
+        {
+            if (earlier is null && !isBegunByContext && guard.ChangesSession)
+            {
+                throw FenceTable.CreateUnguardedException(
+                    "A transaction from UseTransaction",
+                    "Begin it with BeginFencedTransactionAsync or SqlFencedTransaction.BeginAsync");
+            }
+
+            await guard.ProbeAsync(cancellationToken);
+            await table.FenceAsync(inner, term, cancellationToken);
+            if (earlier is not null)
+                return;
+
+            if (isBegunByContext)
+                await guard.HoldAsync(cancellationToken);
+            else
+                GuardedTransactions.Attach(transaction, guard);
+        }
+        catch
+        {
+            await SqlFence.RollBackAsync(earlier, transaction.RollbackAsync);
+            throw;
+        }
+    }
+
+    private static async Task FenceAsync(
+        DatabaseFacade database, Transaction system, FenceTable table, Term term, CancellationToken cancellationToken)
+    {
         await database.OpenConnectionAsync(cancellationToken);
         try
         {
+            if (!table.CanFenceAmbientTransaction)
+            {
+                throw FenceTable.CreateUnguardedException(
+                    "An ambient transaction",
+                    "Remove the TransactionScope, and call BeginFencedTransactionAsync or ExecuteFencedAsync");
+            }
+
             await table.FenceAsync(null, term, cancellationToken);
+            if (Providers.IsPostgres(database))
+                AmbientTransactionCheck.Watch(system, database.GetDbConnection());
         }
         catch (Exception exception)
         {
@@ -78,8 +110,10 @@ internal static class ContextFence
         }
     }
 
-    private static Transaction? GetSystemTransaction(DatabaseFacade database) =>
-        database.GetService<IRelationalConnection>() is ITransactionEnlistmentManager connection
-            ? connection.EnlistedTransaction ?? connection.CurrentAmbientTransaction
-            : null;
+    /// <summary>
+    /// Whether EF Core sees the transaction end, which it may not if the application has attached it. EF Core has no
+    /// public member for that.
+    /// </summary>
+    private static bool IsBegunByContext(IDbContextTransaction transaction) =>
+        transaction is RelationalTransaction && IsOwned?.GetValue(transaction) is true;
 }

@@ -12,9 +12,12 @@ namespace AspireElection.Fencing;
 /// </summary>
 /// <remarks>
 /// The election's row in the table <c>election_fence</c> stays locked until the transaction ends, so the fenced
-/// transactions of one election run one at a time. With EF Core's in-memory provider, nothing is fenced. SQLite ignores
-/// a <c>TransactionScope</c>, so fencing inside one throws <see cref="InvalidOperationException"/>. Some statements
-/// that guard a transaction block the thread for a round trip, also in <c>CommitAsync</c>.
+/// transactions of one election run one at a time. With EF Core's in-memory provider, nothing is fenced. Once the
+/// server has ended a fenced transaction, as after a deadlock, no later statement of it is stored, and its commit
+/// throws. Fencing throws <see cref="InvalidOperationException"/> if that cannot be ensured: in a
+/// <c>TransactionScope</c> on SQLite, on SQL Server, or on MySQL without XA, and on the last two also in a transaction
+/// from <c>UseTransaction</c> that is not yet fenced. Some statements that guard a transaction block the thread for a
+/// round trip, also in <c>CommitAsync</c>.
 /// </remarks>
 public static class DbContextFence
 {
@@ -168,7 +171,7 @@ public static class DbContextFence
         try
         {
             if (ContextFence.IsRequired(database))
-                await ContextFence.FenceAsync(database, term, options, endsThroughContext: true, cancellationToken);
+                await ContextFence.FenceAsync(database, term, options, cancellationToken);
             return transaction;
         }
         catch
@@ -201,7 +204,7 @@ public static class DbContextFence
         using var detached = CallerContext.Leave();
         ThrowIfNull(database, term, options);
         if (ContextFence.IsRequired(database))
-            await ContextFence.FenceAsync(database, term, options, endsThroughContext: false, cancellationToken);
+            await ContextFence.FenceAsync(database, term, options, cancellationToken);
     }
 
     /// <summary>Fences the transaction that the context has, or returns true if it needs a new one.</summary>
@@ -213,7 +216,7 @@ public static class DbContextFence
             return false;
         if (!ContextFence.HasTransaction(database))
             return true;
-        await ContextFence.FenceAsync(database, term, options, endsThroughContext: false, cancellationToken);
+        await ContextFence.FenceAsync(database, term, options, cancellationToken);
         return false;
     }
 

@@ -79,8 +79,10 @@ internal sealed class FencedExecution<TResult>(
             return false;
         if (log is not null)
             await log.AppendAsync(_id, cancellationToken);
-        var guard =
-            await GuardedTransactions.GuardAsync(context.Database, fence, checksCommit: false, cancellationToken);
+        GuardedTransactions.Observe(context.Database);
+        var guard = fence.CreateGuard(inner, term);
+        guard.IsCheckedByOwner = true;
+        await guard.HoldAsync(cancellationToken);
         try
         {
             _result = await work.RunAsync(cancellationToken);

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -12,61 +13,71 @@ namespace AspireElection.Fencing;
 /// It listens to EF Core's diagnostic events. An interceptor cannot be added to an existing context, and
 /// <c>Database.CommitTransaction</c> would bypass a wrapper around the transaction.
 /// </remarks>
-internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, object?>>
+internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, object?>>, IObserver<DiagnosticListener>
 {
-    private static readonly HashSet<string?> Events =
-    [
-        RelationalEventId.TransactionCommitting.Name,
-        RelationalEventId.TransactionCommitted.Name,
-        RelationalEventId.TransactionRolledBack.Name,
-        RelationalEventId.TransactionDisposed.Name,
-        RelationalEventId.CommandError.Name,
-        CoreEventId.SaveChangesFailed.Name,
-    ];
+    private static readonly Dictionary<string, Action<DbContextEventData>> Handlers = new()
+    {
+        [CoreEventId.SaveChangesStarting.Name!] = OnSaving,
+        [RelationalEventId.CommandCreating.Name!] = data => ThrowIfSessionIsLost(Find(data.Context)),
+        [RelationalEventId.CommandExecuting.Name!] = OnExecuting,
+        [RelationalEventId.CommandError.Name!] = OnFailed,
+        [CoreEventId.QueryIterationFailed.Name!] = OnFailed,
+        [CoreEventId.SaveChangesFailed.Name!] = OnFailed,
+        [RelationalEventId.RollingBackToTransactionSavepoint.Name!] =
+            data => Find(data.Context)?.OnRollingBackToSavepoint(),
+        [RelationalEventId.RolledBackToTransactionSavepoint.Name!] =
+            data => Find(data.Context)?.OnRolledBackToSavepoint(),
+        [RelationalEventId.TransactionCommitting.Name!] = OnCommitting,
+        [RelationalEventId.TransactionCommitted.Name!] = OnEnded,
+        [RelationalEventId.TransactionRolledBack.Name!] = OnEnded,
+        [RelationalEventId.TransactionDisposed.Name!] = OnEnded,
+    };
 
     private static readonly ConditionalWeakTable<DiagnosticListener, IDisposable> Subscriptions = [];
 
     /// <summary>
-    /// A guard that changes the session belongs to the driver's transaction, which several contexts can share. Any
-    /// other belongs to the context's, because Npgsql reuses its transaction objects.
+    /// The guards of transactions that can end unseen, and therefore hold no session. They belong to the context's
+    /// transaction, because Npgsql reuses its own transaction objects.
     /// </summary>
-    private static readonly ConditionalWeakTable<object, Entry> Entries = [];
+    private static readonly ConditionalWeakTable<IDbContextTransaction, TransactionGuard> Attached = [];
 
     private static readonly Lock Gate = new();
 
-    /// <summary>Makes the commit of a transaction that the application has begun throw if it has ended.</summary>
-    public static void CheckBeforeCommit(DatabaseFacade database, FenceTable fence)
+    /// <summary>A context with other options has another listener, and can share a fenced transaction.</summary>
+    private static readonly Lazy<IDisposable> AllListeners =
+        new(() => DiagnosticListener.AllListeners.Subscribe(new GuardedTransactions()));
+
+    /// <summary>Subscribes to the events of a context. Call it before guarding its transaction.</summary>
+    public static void Observe(DatabaseFacade database)
     {
-        var transaction = database.CurrentTransaction!;
-        if (Find(transaction) is null)
-            Add(database, transaction, new(fence.CreateGuard(transaction.GetDbTransaction()), ChecksCommit: true));
+        _ = AllListeners.Value;
+        if (database.GetService<DiagnosticSource>() is DiagnosticListener listener)
+            Subscribe(listener);
+        ContextCommands.ResumeEvents(database);
     }
 
-    /// <summary>Guards a transaction that this library has begun, including its session.</summary>
-    /// <param name="database">The context's database.</param>
-    /// <param name="fence">The fence table.</param>
-    /// <param name="checksCommit">False if the caller commits, and can therefore check asynchronously.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    public static async Task<TransactionGuard> GuardAsync(
-        DatabaseFacade database, FenceTable fence, bool checksCommit, CancellationToken cancellationToken)
+    /// <summary>Guards a transaction that the application may end without EF Core.</summary>
+    public static void Attach(IDbContextTransaction transaction, TransactionGuard guard) =>
+        Attached.TryAdd(transaction, guard);
+
+    /// <summary>Returns the guard of a context's transaction, or null if that is not fenced.</summary>
+    public static TransactionGuard? Find(IDbContextTransaction? transaction)
     {
-        var transaction = database.CurrentTransaction!;
-        var guard = fence.CreateGuard(transaction.GetDbTransaction());
-        Add(database, guard.ChangesSession ? transaction.GetDbTransaction() : transaction, new(guard, checksCommit));
-        await guard.GuardSessionAsync(reportsErrors: true, cancellationToken);
-        return guard;
+        if (transaction is not IInfrastructure<DbTransaction> relational)
+            return null;
+        return Attached.TryGetValue(transaction, out var guard) ? guard : TransactionGuard.Find(relational.Instance);
     }
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (!Events.Contains(value.Key) || value.Value is not DbContextEventData data)
-            return;
-        if (data is not TransactionEventData ending)
-            Find(data.Context?.Database.CurrentTransaction)?.Guard.OnError();
-        else if (data.EventId != RelationalEventId.TransactionCommitting)
-            Find(ending.Transaction)?.Guard.Release();
-        else if (Find(data.Context?.Database.CurrentTransaction) is { ChecksCommit: true } entry)
-            entry.Guard.ThrowIfEnded();
+        if (value.Value is DbContextEventData data && Handlers.TryGetValue(value.Key, out var handle))
+            handle(data);
+    }
+
+    public void OnNext(DiagnosticListener value)
+    {
+        if (value.Name == DbLoggerCategory.Name)
+            Subscribe(value);
     }
 
     public void OnCompleted()
@@ -77,26 +88,49 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
     {
     }
 
-    private static void Add(DatabaseFacade database, object transaction, Entry entry)
+    private static void Subscribe(DiagnosticListener listener)
     {
-        Entries.AddOrUpdate(transaction, entry);
-        if (database.GetService<DiagnosticSource>() is not DiagnosticListener listener)
-            return;
         lock (Gate)
-            Subscriptions.GetValue(listener, static l => l.Subscribe(new GuardedTransactions(), Events.Contains));
+            Subscriptions.GetValue(listener, static l => l.Subscribe(new GuardedTransactions(), Handlers.ContainsKey));
     }
 
-    private static Entry? Find(IDbContextTransaction? transaction)
+    private static TransactionGuard? Find(DbContext? context) => Find(context?.Database.CurrentTransaction);
+
+    /// <summary>EF Core would forget the transaction, open a new session, and commit each statement there.</summary>
+    private static void ThrowIfSessionIsLost(TransactionGuard? guard)
     {
-        if (transaction is not IInfrastructure<DbTransaction> relational)
-            return null;
-        if (Entries.TryGetValue(transaction, out var entry))
-            return entry;
-        return Find(relational.Instance);
+        if (guard?.HasLostSession == true)
+            throw TransactionGuard.CreateEndedException();
     }
 
-    private static Entry? Find(DbTransaction transaction) =>
-        Entries.TryGetValue(transaction, out var entry) ? entry : null;
+    private static void OnSaving(DbContextEventData data)
+    {
+        if (Find(data.Context) is not { } guard)
+            return;
 
-    private sealed record Entry(TransactionGuard Guard, bool ChecksCommit);
+        ThrowIfSessionIsLost(guard);
+        ContextCommands.ResumeEvents(data.Context!.Database);
+    }
+
+    private static void OnExecuting(DbContextEventData data)
+    {
+        if (data is CommandEventData { CommandSource: CommandSource.SaveChanges } save &&
+            Find(data.Context) is { ChangesSession: true })
+            ContextCommands.RemoveAutocommit(save.Command, data.Context!);
+    }
+
+    private static void OnFailed(DbContextEventData data)
+    {
+        Find(data.Context)?.OnError();
+        AmbientTransactionCheck.OnError(data.Context);
+    }
+
+    private static void OnCommitting(DbContextEventData data)
+    {
+        if (Find(data.Context) is { IsCheckedByOwner: false } guard)
+            guard.ThrowIfEnded();
+    }
+
+    private static void OnEnded(DbContextEventData data) =>
+        TransactionGuard.Find(((TransactionEventData)data).Transaction)?.Release();
 }

@@ -7,6 +7,9 @@ namespace AspireElection.Stores.Sql;
 /// <summary>The statements and error codes of one kind of database. Parameters are numbered from <c>@p0</c>.</summary>
 internal abstract class Dialect
 {
+    /// <summary>The exclusive upper limit of the number that <see cref="MarkTransaction"/> takes.</summary>
+    public const long MaxMark = 9_000_000_000;
+
     /// <summary>Whether a term may write: its token is higher, or it is the term that wrote last.</summary>
     protected const string FenceCondition = "token < @p1 OR (token = @p1 AND node_id = @p2 AND incarnation = @p3)";
 
@@ -102,12 +105,19 @@ internal abstract class Dialect
     public virtual string? ResetIdleTime => null;
 
     /// <summary>
-    /// Keeps the statements after the end of the current transaction from being committed, and returns 1 if autocommit
-    /// was on. The statement is null if the server or its driver refuses them anyway.
+    /// Whether the session commits each statement after the server has ended its transaction. Otherwise the server or
+    /// its driver refuses them.
     /// </summary>
-    /// <param name="connection">The session's connection.</param>
-    /// <param name="reportsErrors">Whether the caller runs <see cref="RenewGuard"/> after each error.</param>
-    public virtual string? GuardSession(DbConnection connection, bool reportsErrors) => null;
+    public virtual bool AutocommitsAfterEnd => false;
+
+    /// <summary>Whether statements are refused after the server has ended the ambient transaction.</summary>
+    public virtual bool RefusesAfterAmbientEnd(DbConnection connection) => !AutocommitsAfterEnd;
+
+    /// <summary>
+    /// Keeps the statements after the end of the current transaction from being committed, and returns 1 if autocommit
+    /// was on. It includes <see cref="MarkTransaction"/>, and is null unless <see cref="AutocommitsAfterEnd"/>.
+    /// </summary>
+    public virtual string? GuardSession(TableName table) => null;
 
     /// <summary>Makes <see cref="GuardSession"/> take effect if an error has just ended the transaction.</summary>
     public virtual string? RenewGuard => null;
@@ -121,14 +131,18 @@ internal abstract class Dialect
     /// </summary>
     public virtual string? ProbeTransaction => null;
 
-    /// <summary>Prepares the current transaction for <see cref="CheckTransaction"/>, or null.</summary>
-    public virtual string? MarkTransaction => null;
+    /// <summary>
+    /// Takes the election and a random number, by which <see cref="CheckTransaction"/> tells the current transaction
+    /// from one that the session has begun by itself. Null if that needs no mark.
+    /// </summary>
+    public virtual string? MarkTransaction(TableName table) => null;
 
     /// <summary>
-    /// Fails with <see cref="SqlFailure.TransactionEnded"/> unless the marked transaction can still commit. Null if the
-    /// driver's commit fails in that case.
+    /// Takes the values of the mark, if any. Unless the transaction can still commit, it returns 0 or fails with
+    /// <see cref="SqlFailure.TransactionEnded"/>, <see cref="SqlFailure.ReadOnly"/> or <see cref="SqlFailure.Locked"/>.
+    /// Null if the driver's commit fails in that case.
     /// </summary>
-    public virtual string? CheckTransaction => null;
+    public virtual string? CheckTransaction(TableName table) => null;
 
     /// <summary>Whether creating a table commits the current transaction.</summary>
     public virtual bool CommitsOnCreate => false;

@@ -9,6 +9,9 @@ internal sealed class MySqlDialect : Dialect
 {
     private const string Storage = "ENGINE = InnoDB CHARACTER SET ascii COLLATE ascii_bin";
 
+    /// <summary>Leaves room below a mark for the writes that further fences of its transaction count.</summary>
+    private const string MarkScale = "1000000000";
+
     public override SqlDialect Kind => SqlDialect.MySql;
 
     public override string SelectTime => "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) DIV 1000";
@@ -18,9 +21,7 @@ internal sealed class MySqlDialect : Dialect
 
     public override string ProbeTransaction => "SAVEPOINT election_probe; RELEASE SAVEPOINT election_probe";
 
-    public override string MarkTransaction => "SAVEPOINT election_fence";
-
-    public override string CheckTransaction => "RELEASE SAVEPOINT election_fence";
+    public override bool AutocommitsAfterEnd => true;
 
     public override string ResetIdleTime => "SET SESSION wait_timeout = DEFAULT";
 
@@ -36,15 +37,35 @@ internal sealed class MySqlDialect : Dialect
 
     protected override string ConnectionType => "MySqlConnection";
 
+    /// <summary>MySqlConnector enlists with XA by default, and the server then refuses the later statements.</summary>
+    public override bool RefusesAfterAmbientEnd(DbConnection connection)
+    {
+        var usesXa = SqlTarget.Find(new() { ConnectionString = connection.ConnectionString }, "UseXaTransactions");
+        return !Drivers.IsMySqlData(connection) && usesXa?.ToUpperInvariant() is not ("FALSE" or "NO");
+    }
+
     /// <summary>
-    /// The first statement after a deadlock can still write, unless the guard is renewed. Turning autocommit off covers
-    /// it too, but not if Pomelo's EF Core provider can use the connection: a save turns autocommit on again, which
-    /// would commit the transaction. That provider refuses a connection without user variables.
+    /// After a deadlock, the next statement begins a transaction that can write but is never committed. After a
+    /// statement that commits by itself, the session is read-only.
     /// </summary>
-    public override string GuardSession(DbConnection connection, bool reportsErrors) =>
-        reportsErrors || AllowsUserVariables(connection)
-            ? $"SELECT @@autocommit; {RenewGuard}"
-            : $"SELECT @@autocommit; {RenewGuard}; SET autocommit = 0";
+    public override string GuardSession(TableName table) =>
+        $"SELECT @@autocommit; {RenewGuard}; SET autocommit = 0; {MarkTransaction(table)}";
+
+    /// <summary>
+    /// A savepoint cannot be the mark, because the application's release of an earlier one would remove it. The row is
+    /// missing if a rollback to a savepoint has undone the first fence.
+    /// </summary>
+    public override string MarkTransaction(TableName table) =>
+        $"INSERT INTO {table} (election, token, node_id, incarnation, writes) " +
+        $"VALUES (@p0, 0, '', '', @p1 * {MarkScale}) ON DUPLICATE KEY UPDATE writes = @p1 * {MarkScale}";
+
+    /// <summary>
+    /// A rollback removes the mark. A commit keeps it, but the read-only session then refuses the lock. A plain read
+    /// would start the transaction's snapshot. The comments apply on the versions that have <c>NOWAIT</c>.
+    /// </summary>
+    public override string CheckTransaction(TableName table) =>
+        $"SELECT COUNT(*) FROM {table} WHERE election = @p0 AND writes DIV {MarkScale} = @p1 " +
+        "FOR UPDATE /*!80001 NOWAIT */ /*M!100300 NOWAIT */";
 
     public override string ReleaseSession(bool autocommit) =>
         $"ROLLBACK; SET SESSION TRANSACTION READ WRITE; SET autocommit = {(autocommit ? "1" : "0")}";
@@ -121,15 +142,11 @@ internal sealed class MySqlDialect : Dialect
         1142 or 1143 => SqlFailure.PermissionDenied,
         1036 or 1290 or 1792 or 1836 => SqlFailure.ReadOnly,
         1305 => SqlFailure.TransactionEnded,
-        1205 => SqlFailure.Locked,
+        1205 or 3572 => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };
 
     protected override string Content(string encoded) => $"FROM_BASE64({encoded})";
 
     protected override string Quote(string name) => $"`{name}`";
-
-    private static bool AllowsUserVariables(DbConnection connection) =>
-        SqlTarget.Find(new() { ConnectionString = connection.ConnectionString }, "AllowUserVariables")
-            ?.ToUpperInvariant() is "TRUE" or "YES";
 }

@@ -15,9 +15,6 @@ internal sealed class PostgreSqlDialect : Dialect
 
     public override string SelectTime => "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint";
 
-    /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
-    public override string CheckTransaction => "SAVEPOINT election_fence";
-
     public override int MaxPartitions => PartitionElections.MaxPartitions;
 
     protected override string ConnectionType => "NpgsqlConnection";
@@ -49,6 +46,9 @@ internal sealed class PostgreSqlDialect : Dialect
         table,
         "fence",
         "election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL");
+
+    /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
+    public override string CheckTransaction(TableName table) => "SAVEPOINT election_fence";
 
     public override string LimitIdleTime(TimeSpan limit) => string.Create(
         CultureInfo.InvariantCulture,

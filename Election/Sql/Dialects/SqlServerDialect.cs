@@ -23,6 +23,8 @@ internal sealed class SqlServerDialect : Dialect
 
     public override string SelectTime => "SELECT DATEDIFF_BIG(millisecond, '19700101', SYSUTCDATETIME())";
 
+    public override bool AutocommitsAfterEnd => true;
+
     protected override string ConnectionType => "SqlConnection";
 
     /// <summary>
@@ -32,7 +34,7 @@ internal sealed class SqlServerDialect : Dialect
         base.Name(string.IsNullOrEmpty(schema) ? DefaultSchema : schema, table);
 
     /// <summary>Later statements then begin another transaction, which is never committed.</summary>
-    public override string GuardSession(DbConnection connection, bool reportsErrors) =>
+    public override string GuardSession(TableName table) =>
         $"SELECT IIF({HasAutocommit}, 1, 0); SET IMPLICIT_TRANSACTIONS ON";
 
     public override string ReleaseSession(bool autocommit) =>

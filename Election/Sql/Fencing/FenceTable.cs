@@ -28,6 +28,9 @@ internal sealed class FenceTable
         _idleTimeout = options.IdleTimeout;
     }
 
+    /// <inheritdoc cref="Dialect.RefusesAfterAmbientEnd"/>
+    public bool CanFenceAmbientTransaction => _dialect.RefusesAfterAmbientEnd(_connection);
+
     private string? LimitIdleTime =>
         _idleTimeout == Timeout.InfiniteTimeSpan ? null : _dialect.LimitIdleTime(_idleTimeout);
 
@@ -35,14 +38,17 @@ internal sealed class FenceTable
     public static bool IsBrokenConnection(Exception exception) =>
         exception is DbException or InvalidOperationException or IOException or SocketException;
 
+    /// <summary>Refuses a transaction whose session cannot be guarded, because its end would go unnoticed.</summary>
+    public static InvalidOperationException CreateUnguardedException(string transaction, string remedy) => new(
+        $"{transaction} cannot be fenced on this connection, because after a deadlock, MySQL, MariaDB and SQL Server " +
+        $"would commit its later statements without a fence. {remedy}.");
+
     /// <summary>Fences a transaction that the application has begun and will end.</summary>
     /// <param name="transaction">The transaction, or null if the connection is enlisted in an ambient one.</param>
     /// <param name="term">The writer's term.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     public async Task FenceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
-        if (transaction is not null)
-            await CreateGuard(transaction).ProbeAsync(cancellationToken);
         if (!_dialect.CommitsOnCreate && !await ExistsAsync(transaction, cancellationToken))
         {
             await DisplaceOlderAsync(transaction, term, isTableMissing: true, cancellationToken);
@@ -69,7 +75,8 @@ internal sealed class FenceTable
         }
     }
 
-    public TransactionGuard CreateGuard(DbTransaction transaction) => new(_connection, transaction, _dialect);
+    public TransactionGuard CreateGuard(DbTransaction transaction, Term term) =>
+        new(_connection, transaction, _dialect, _table, term.Election);
 
     /// <summary>Creates the table before a transaction begins.</summary>
     public async Task EnsureCreatedAsync(CancellationToken cancellationToken)

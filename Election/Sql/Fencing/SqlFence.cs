@@ -5,17 +5,20 @@ namespace AspireElection.Fencing;
 
 /// <summary>Fences a transaction that the application manages, whichever store the election uses.</summary>
 /// <remarks>
-/// Roll the transaction back after any database error. The error may have ended it and its fence, and MySQL and SQL
-/// Server would commit the later statements. <see cref="SqlFencedTransaction"/> prevents that.
+/// On MySQL, MariaDB and SQL Server, the transaction must come from <see cref="SqlFencedTransaction"/> or be fenced
+/// through EF Core. After a deadlock, those servers would commit the later statements of any other without a fence.
 /// </remarks>
 public static class SqlFence
 {
+    /// <summary>PostgreSQL refuses the statements of such a transaction only until it is rolled back.</summary>
+    private const string AlreadyAborted = "25P02";
+
     /// <summary>
     /// Checks that no newer term has written to this database, and keeps that true until the transaction ends by
     /// locking the election's row in the table <c>election_fence</c>. Call it before any other statement.
-    /// If it throws, the transaction has been rolled back.
+    /// If it throws, nothing of the transaction can be committed.
     /// </summary>
-    /// <param name="transaction">A transaction on SQL Server, MySQL, MariaDB, SQLite or PostgreSQL.</param>
+    /// <param name="transaction">A transaction on PostgreSQL or SQLite, or one that is already fenced.</param>
     /// <param name="term">The term whose fencing token guards the writes.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StaleTermException">
@@ -25,7 +28,8 @@ public static class SqlFence
     /// An argument is null or invalid, or the kind of database is not recognized.
     /// </exception>
     /// <exception cref="InvalidOperationException">
-    /// The transaction has ended, or the fence table is missing and could not be created.
+    /// The transaction has ended or cannot be fenced on this server, or the fence table is missing and could not be
+    /// created.
     /// </exception>
     /// <exception cref="DbException">The database returned an error.</exception>
     public static Task FenceAsync(
@@ -35,9 +39,9 @@ public static class SqlFence
     /// <summary>
     /// Checks that no newer term has written to this database, and keeps that true until the transaction ends by
     /// locking the election's row in the fence table. Call it before the transaction's other statements.
-    /// If it throws, the transaction has been rolled back.
+    /// If it throws, nothing of the transaction can be committed.
     /// </summary>
-    /// <param name="transaction">A transaction on SQL Server, MySQL, MariaDB, SQLite or PostgreSQL.</param>
+    /// <param name="transaction">A transaction on PostgreSQL or SQLite, or one that is already fenced.</param>
     /// <param name="term">The term whose fencing token guards the writes.</param>
     /// <param name="options">The fence table and the idle timeout.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
@@ -52,28 +56,48 @@ public static class SqlFence
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(term);
         ArgumentNullException.ThrowIfNull(options);
-        var connection = transaction.Connection ?? throw new InvalidOperationException("The transaction has ended.");
+        var connection = transaction.Connection ?? throw TransactionGuard.CreateEndedException();
+        var held = TransactionGuard.Find(transaction);
         try
         {
-            await new FenceTable(connection, options).FenceAsync(transaction, term, cancellationToken);
+            var table = new FenceTable(connection, options);
+            var guard = held ?? CreateGuard(table, transaction, term);
+            await guard.ProbeAsync(cancellationToken);
+            await table.FenceAsync(transaction, term, cancellationToken);
         }
-        catch
+        catch (Exception exception) when (exception is not DbException { SqlState: AlreadyAborted })
         {
-            await RollBackAsync(transaction.RollbackAsync);
+            await RollBackAsync(held, transaction.RollbackAsync);
             throw;
         }
     }
 
-    /// <summary>Ensures that a caller that catches a fencing error cannot commit without the fence.</summary>
-    internal static async Task RollBackAsync(Func<CancellationToken, Task> rollBack)
+    /// <summary>
+    /// Ensures that a caller that catches a fencing error cannot commit without the fence. A guarded transaction that
+    /// the server has ended is left as it is, because the session would commit later statements after a rollback.
+    /// </summary>
+    internal static async Task RollBackAsync(TransactionGuard? guard, Func<CancellationToken, Task> rollBack)
     {
         try
         {
-            await rollBack(CancellationToken.None);
+            if (guard is null || !await guard.HasEndedAsync())
+                await rollBack(CancellationToken.None);
         }
         catch (Exception exception) when (FenceTable.IsBrokenConnection(exception))
         {
             // The server has already ended the transaction, and the original error says why.
         }
+    }
+
+    private static TransactionGuard CreateGuard(FenceTable table, DbTransaction transaction, Term term)
+    {
+        var guard = table.CreateGuard(transaction, term);
+        if (guard.ChangesSession)
+        {
+            throw FenceTable.CreateUnguardedException(
+                "A transaction that the application has begun", "Begin it with SqlFencedTransaction.BeginAsync");
+        }
+
+        return guard;
     }
 }

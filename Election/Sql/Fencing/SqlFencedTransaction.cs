@@ -33,6 +33,10 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
     public DbConnection Connection { get; }
 
     /// <summary>Gets the transaction, to pass to commands. Commit it with <see cref="CommitAsync"/>.</summary>
+    /// <remarks>
+    /// If an EF Core context joins it, call <c>Database.FenceAsync</c> after <c>UseTransaction</c>, or save with
+    /// <c>SaveChangesFencedAsync</c>. Otherwise a save turns autocommit on, which on MySQL commits the transaction.
+    /// </remarks>
     public DbTransaction Transaction => _transaction!;
 
     /// <summary>Opens a connection, begins a transaction and locks the election's fence row for the term.</summary>
@@ -169,8 +173,8 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         _transaction = await Connection.BeginTransactionAsync(cancellationToken);
         await _fence.LimitIdleTimeAsync(_transaction, cancellationToken);
         await _fence.AdvanceAsync(_transaction, term, cancellationToken);
-        _guard = _fence.CreateGuard(_transaction);
-        await _guard.GuardSessionAsync(reportsErrors: false, cancellationToken);
+        _guard = _fence.CreateGuard(_transaction, term);
+        await _guard.HoldAsync(cancellationToken);
     }
 
     private async Task EndAsync()

@@ -25,8 +25,8 @@ public sealed class SqliteContextFenceTests : ContextFenceTests
         Assert.Contains("SQLite ignores a TransactionScope", error.Message, StringComparison.Ordinal);
     }
 
-    private protected override Task EndTransactionAsync(DbContext db) => Assert.ThrowsAnyAsync<DbException>(
-        () => db.Database.ExecuteSqlRawAsync("INSERT OR ROLLBACK INTO Orders SELECT * FROM Orders"));
+    private protected override Task EndTransactionAsync(Func<string, Task> execute) =>
+        Assert.ThrowsAnyAsync<DbException>(() => execute("INSERT OR ROLLBACK INTO Orders SELECT * FROM Orders"));
 
     private protected override void Configure(
         DbContextOptionsBuilder options, Func<ExecutionStrategyDependencies, IExecutionStrategy> strategy) =>

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Transactions;
 using AspireElection.Fencing;
 using AspireElection.Tests.Servers;
@@ -7,41 +8,27 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace AspireElection.Tests.EntityFrameworkCore;
 
 public sealed class PostgresContextFenceTests(PostgresServer postgres)
-    : ContextFenceTests, IClassFixture<PostgresServer>
+    : ServerContextFenceTests, IClassFixture<PostgresServer>
 {
     public override async ValueTask DisposeAsync() =>
         await postgres.QueryAsync("DROP TABLE IF EXISTS \"Orders\", election_fence, ops.fences");
 
     [Theory]
-    [InlineData(true, "1 2")]
-    [InlineData(false, "")]
-    public async Task Fenced_saves_take_part_in_an_ambient_transaction(bool completes, string expected)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_ambient_transaction_commits_after_a_rollback_to_a_savepoint(bool keepsConnectionOpen)
     {
+        await using var db = CreateContext();
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
-            await SaveAsync(New, 1);
-            await SaveAsync(New, 2);
-            if (completes)
-                scope.Complete();
-        }
-
-        Assert.Equal(expected, await ReadAsync());
-        Assert.Equal(completes, await Record.ExceptionAsync(() => SaveAsync(Old, 3)) is StaleTermException);
-    }
-
-    [Fact]
-    public async Task A_stale_term_aborts_the_ambient_transaction()
-    {
-        await SaveAsync(New, 1);
-        await using var db = CreateContext();
-
-        await Assert.ThrowsAsync<TransactionAbortedException>(async () =>
-        {
-            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
-            await db.Orders.ExecuteDeleteAsync();
-            await Assert.ThrowsAsync<StaleTermException>(() => db.Database.FenceAsync(Old));
+            await (keepsConnectionOpen ? db.Database.OpenConnectionAsync() : Task.CompletedTask);
+            db.Add(new Order { Quantity = 1 });
+            await db.SaveChangesFencedAsync(Old);
+            await db.Database.ExecuteSqlRawAsync("SAVEPOINT attempt");
+            await EndTransactionAsync(sql => db.Database.ExecuteSqlRawAsync(sql));
+            await db.Database.ExecuteSqlRawAsync("ROLLBACK TO attempt");
             scope.Complete();
-        });
+        }
 
         Assert.Equal("1", await ReadAsync());
     }
@@ -82,8 +69,11 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
         Assert.Equal((2, "2"), (attempts, await ReadAsync()));
     }
 
-    private protected override Task EndTransactionAsync(DbContext db) =>
-        Assert.ThrowsAsync<Npgsql.PostgresException>(() => db.Database.ExecuteSqlRawAsync("SELECT 1 / 0"));
+    private protected override Task EndTransactionAsync(Func<string, Task> execute) =>
+        Assert.ThrowsAsync<Npgsql.PostgresException>(() => execute("SELECT 1 / 0"));
+
+    private protected override Task EndSessionAsync(DbConnection connection) =>
+        postgres.QueryAsync($"SELECT pg_terminate_backend({((Npgsql.NpgsqlConnection)connection).ProcessID}, 20000)");
 
     private protected override void Configure(
         DbContextOptionsBuilder options, Func<ExecutionStrategyDependencies, IExecutionStrategy> strategy) =>

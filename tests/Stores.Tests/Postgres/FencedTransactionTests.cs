@@ -62,6 +62,11 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         var frozen = await BeginAsync(TermOf("node-1", 5), leaseDuration);
         await CommitAsync(TermOf("node-2", 6), leaseDuration);
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => frozen.CommitAsync());
+        // Dapper opens a closed connection by itself.
+        await frozen.Connection.OpenAsync();
+        await using var write = new NpgsqlCommand("UPDATE election_fence SET token = 0", frozen.Connection);
+        await write.ExecuteNonQueryAsync();
+        await Assert.ThrowsAnyAsync<InvalidOperationException>(() => frozen.CommitAsync());
         await frozen.DisposeAsync();
         Assert.Equal(6, await QueryScalarAsync<long>("SELECT token FROM election_fence WHERE election = $1", Election));
     }

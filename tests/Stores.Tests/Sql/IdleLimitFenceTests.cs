@@ -17,6 +17,14 @@ public abstract class IdleLimitFenceTests(SqlDatabase database) : SqlFenceTests(
         var error = await Assert.ThrowsAnyAsync<Exception>(() => InsertAsync(frozen.Transaction));
         Assert.True(FenceTable.IsBrokenConnection(error), error.ToString());
         Assert.Equal(1, await Database.CountAsync(Table));
+        // Dapper opens a closed connection by itself.
+        await frozen.Connection.CloseAsync();
+        await frozen.Connection.OpenAsync();
+        await using var insert = frozen.Connection.CreateCommand();
+        insert.CommandText = $"INSERT INTO {Table} VALUES (1)";
+        await Task.WhenAny(insert.ExecuteNonQueryAsync());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => frozen.CommitAsync());
+        Assert.Equal(1, await Database.CountAsync(Table));
     }
 
     [Theory]

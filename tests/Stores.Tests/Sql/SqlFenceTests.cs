@@ -9,6 +9,8 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
 {
     protected SqlFenceOptions Options { get; } = new() { Table = SqlDatabase.NewName() };
 
+    private bool RefusesExisting => Database.Kind is SqlDialect.MySql or SqlDialect.SqlServer;
+
     public override async ValueTask InitializeAsync() => await Database.QueryAsync($"CREATE TABLE {Table} (n int)");
 
     [Fact]
@@ -68,6 +70,21 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
     }
 
     [Fact]
+    public async Task An_existing_transaction_is_refused_only_if_the_server_would_commit_statements_after_its_end()
+    {
+        var connection = DisposeAfterTest(Database.CreateConnection());
+        await connection.OpenAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+        await InsertAsync(transaction);
+
+        var error = await Record.ExceptionAsync(() => transaction.FenceAsync(TermOf(5), Options));
+        await Record.ExceptionAsync(() => transaction.CommitAsync());
+
+        Assert.Equal(RefusesExisting, error?.Message.Contains("SqlFencedTransaction.BeginAsync") == true);
+        Assert.Equal(RefusesExisting ? 0 : 1, await Database.CountAsync(Table));
+    }
+
+    [Fact]
     public async Task Fencing_an_existing_transaction_creates_the_table_without_committing_earlier_writes()
     {
         var connection = DisposeAfterTest(Database.CreateConnection());
@@ -75,7 +92,8 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         await using (var transaction = await connection.BeginTransactionAsync())
         {
             await InsertAsync(transaction);
-            await transaction.FenceAsync(TermOf(9), Options);
+            var error = await Record.ExceptionAsync(() => transaction.FenceAsync(TermOf(9), Options));
+            Assert.Equal(RefusesExisting, error is not null);
         }
 
         await WriteAsync(TermOf(5));
@@ -97,16 +115,32 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         if (Database.Kind != SqlDialect.Sqlite)
             await WriteAsync(TermOf(6, "node-2"));
 
-        await Assert.ThrowsAsync<StaleTermException>(() => transaction.FenceAsync(TermOf(5), Options));
+        await Assert.ThrowsAsync(
+            RefusesExisting ? typeof(InvalidOperationException) : typeof(StaleTermException),
+            () => transaction.FenceAsync(TermOf(5), Options));
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync());
         Assert.Equal(2, await Database.CountAsync(Table));
     }
 
     [Fact]
-    public async Task A_transaction_that_the_server_has_ended_stores_nothing_and_cannot_commit()
+    public async Task A_fenced_transaction_can_be_fenced_for_a_second_election()
+    {
+        await using var fenced = await BeginAsync(TermOf(5));
+        await fenced.Transaction.FenceAsync(TermOf(7) with { Election = "other" }, Options);
+        await InsertAsync(fenced.Transaction);
+        await fenced.CommitAsync();
+        Assert.Equal(1, await Database.CountAsync(Table));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_the_server_has_ended_stores_nothing_and_cannot_commit(bool fencesAgain)
     {
         var connection = DisposeAfterTest(Database.CreateConnection());
+        if (Database.Kind == SqlDialect.MySql)
+            connection.ConnectionString += ";AllowUserVariables=true";
         await connection.OpenAsync();
         await using (var fenced = await SqlFencedTransaction.BeginAsync(connection, TermOf(5), Options))
         {
@@ -114,6 +148,8 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
             await insert.ExecuteNonQueryAsync();
             await EndOnTheServerAsync(fenced.Transaction);
 
+            if (fencesAgain)
+                await Assert.ThrowsAnyAsync<Exception>(() => fenced.Transaction.FenceAsync(TermOf(5), Options));
             await Task.WhenAny(insert.ExecuteNonQueryAsync());
 
             await Assert.ThrowsAsync<InvalidOperationException>(() => fenced.CommitAsync());
@@ -143,6 +179,13 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         await fenced.CommitAsync();
     }
 
+    protected static async Task ExecuteAsync(DbTransaction transaction, string sql)
+    {
+        await using var command = transaction.Connection!.CreateCommand();
+        (command.Transaction, command.CommandText) = (transaction, sql);
+        await command.ExecuteScalarAsync();
+    }
+
     private Task EndOnTheServerAsync(DbTransaction transaction) => Database.Kind == SqlDialect.MySql
         ? MySqlDeadlock.LoseAsync(Database.CreateConnection(), sql => ExecuteAsync(transaction, sql))
         : Assert.ThrowsAnyAsync<DbException>(() => ExecuteAsync(transaction, Database.Kind switch
@@ -151,13 +194,6 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
             SqlDialect.SqlServer => "SELECT CAST('text' AS int)",
             _ => "SELECT 1 / 0",
         }));
-
-    private static async Task ExecuteAsync(DbTransaction transaction, string sql)
-    {
-        await using var command = transaction.Connection!.CreateCommand();
-        (command.Transaction, command.CommandText) = (transaction, sql);
-        await command.ExecuteScalarAsync();
-    }
 }
 
 [Collection<SqlOnMariaDb>]
