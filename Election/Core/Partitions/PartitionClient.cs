@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Migrations;
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -40,6 +41,25 @@ internal sealed class PartitionClient(
         foreach (var node in Nodes)
             node.Refresh();
     }
+
+    /// <summary>
+    /// Makes all nodes renew the terms of partitions that are fenced out. The handover does not wait for that.
+    /// </summary>
+    public void OnResigning(Leadership leadership) => _ = DetachedTask.Start(async () =>
+    {
+        var context = candidate.Context;
+        var stopping = candidate.Lifetime.Stopping;
+        try
+        {
+            await context.Threads.YieldAsync();
+            await work.Commands.WriteResignationAsync(leadership.Token, stopping);
+        }
+        catch (Exception exception)
+        {
+            if (!stopping.IsCancellationRequested)
+                PartitionLog.ResignationNotStored(context.Logger, context.Election, context.Health.Describe(exception));
+        }
+    });
 
     public Task StopAsync()
     {

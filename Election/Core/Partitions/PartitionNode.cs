@@ -308,6 +308,7 @@ internal sealed class PartitionNode
         if (!isRegular || _isLeaving)
             return;
         _log.OnTick(error is null ? Local.FindError() : Context.Health.Describe(error));
+        _log.OnFencedOut(Local.IsFencedOut);
         _log.OnLost(Local.TakeLostCount());
         _log.OnOwned(Local.OwnedCount, Local.KeyCount);
         if (IsPlanner && _ledger.Plan is { } plan)

@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -19,6 +20,7 @@ internal sealed class LeaderLoop
     private LossReasonLatch _resignReason;
     private volatile bool _hasStarted;
     private volatile bool _isReleasing;
+    private bool _hasReportedFencedOut;
     private long _lastIterationAt;
 
     public LeaderLoop(
@@ -36,6 +38,7 @@ internal sealed class LeaderLoop
         _clockJumps = new ClockJumpWatch(context, this);
         Leadership = leadership;
         Renewer = new LeaseRenewer(context, leadership, events, grant.AnchoredAt);
+        Refusal = new TermRefusal(leadership.Term, Clock);
         StartedAt = Clock.GetTimestamp();
         _lastIterationAt = StartedAt;
     }
@@ -43,6 +46,14 @@ internal sealed class LeaderLoop
     public Leadership Leadership { get; }
 
     public LeaseRenewer Renewer { get; }
+
+    public TermRefusal Refusal { get; }
+
+    /// <summary>
+    /// Whether a term of another election has written a later fence. A renewal that was sent after the refusal and
+    /// confirmed proves that this election has no later term.
+    /// </summary>
+    public bool IsFencedOut => Refusal.IsBefore(Renewer.ConfirmedAt) && Leadership.IsTrusted;
 
     /// <summary>The timestamp at which the term started.</summary>
     public long StartedAt { get; }
@@ -91,6 +102,7 @@ internal sealed class LeaderLoop
             {
                 var wasWoken = await _wake.WaitUntilAsync(Renewer.DueAt);
                 await IterateAsync(isRenewalDue: !wasWoken);
+                ReportIfFencedOut();
             }
 
             // The leader loop may notice that the trust window has expired before the deadline thread does.
@@ -165,6 +177,20 @@ internal sealed class LeaderLoop
         RecordIteration();
         _clockJumps.ReportJump();
         return Renewer.RenewIfDueAsync(isRenewalDue);
+    }
+
+    /// <summary>
+    /// The term continues, because two live elections that each began a new term would take turns, and do all work
+    /// twice. Partitions are reported by their service.
+    /// </summary>
+    private void ReportIfFencedOut()
+    {
+        if (_hasReportedFencedOut || !IsFencedOut || _context.Node.Purpose != CandidatePurpose.Application)
+            return;
+
+        _hasReportedFencedOut = true;
+        _ = _context.Threads.StartReport(
+            () => ElectionLog.FencedOut(_context.Logger, _context.Election, Leadership.Token));
     }
 
     /// <summary>

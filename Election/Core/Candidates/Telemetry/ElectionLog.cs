@@ -8,6 +8,10 @@ namespace AspireElection.Telemetry;
 /// </summary>
 internal static partial class ElectionLog
 {
+    public const string FencedOutAdvice =
+        "because another election has written a later fence, as after a wrong connection string or a restored copy. "
+        + "Stop the other election, and then make the leader resign";
+
     public const int WorkOutlivesTermId = 9, LedgerUnreadableId = 38;
 
     [LoggerMessage(1, LogLevel.Information, "Election '{Election}': {Node} became leader with term {Term}")]
@@ -173,6 +177,10 @@ internal static partial class ElectionLog
 
     [LoggerMessage(82, LogLevel.Warning, "The Aspire dashboard cannot show the role of this replica: {Reason}")]
     public static partial void AppHostSettingsInvalid(ILogger logger, string reason);
+
+    [LoggerMessage(160, LogLevel.Error,
+        "Election '{Election}': the writes of term {Term} are refused although this node leads, " + FencedOutAdvice)]
+    public static partial void FencedOut(ILogger logger, string election, long term);
 
     [LoggerMessage(59, LogLevel.Error,
         "Election '{Election}': the {Store} store denies this node access: {Reason}")]

@@ -1,10 +1,12 @@
 using System.Globalization;
+using AspireElection.Telemetry;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// A health check that is degraded while the store is unavailable. Leaders and followers are equally healthy.
+/// A health check that is degraded while the store is unavailable, or another election has fenced this node out.
+/// Leaders and followers are equally healthy.
 /// </summary>
 /// <param name="candidate">This node's candidate.</param>
 /// <param name="afterLeaseDuration">The status once the outage has lasted one lease duration.</param>
@@ -19,12 +21,28 @@ internal sealed class StoreCheck(Candidate candidate, HealthStatus afterLeaseDur
         if (candidate.Context.Health.IsStarved)
             return Task.FromResult(HealthCheckResult.Degraded(StoreHealth.StarvedPool));
         if (outage == TimeSpan.Zero)
-            return Task.FromResult(HealthCheckResult.Healthy());
+            return Task.FromResult(CheckFences());
         var description = string.Create(
             CultureInfo.InvariantCulture,
             $"the {candidate.Store.Kind} store has been unavailable for {outage.TotalSeconds:0.0} s: " +
             $"{candidate.StoreError}");
         var isLong = candidate.Context.Health.ProvenOutage >= candidate.LeaseDuration;
         return Task.FromResult(new HealthCheckResult(isLong ? afterLeaseDuration : HealthStatus.Degraded, description));
+    }
+
+    private HealthCheckResult CheckFences()
+    {
+        var partitioned = candidate.Work.Workload.Partitions?.Nodes ?? [];
+        var refused = partitioned
+            .Where(node => node.Local.IsFencedOut)
+            .Select(node => $"partitions of '{node.Service.Name}'")
+            .ToList();
+        if (candidate.Context.Node.LeaderLoop?.IsFencedOut == true)
+            refused.Insert(0, "the leader");
+
+        return refused.Count == 0
+            ? HealthCheckResult.Healthy()
+            : HealthCheckResult.Degraded(
+                $"the writes of {string.Join(" and ", refused)} are refused, {ElectionLog.FencedOutAdvice}");
     }
 }

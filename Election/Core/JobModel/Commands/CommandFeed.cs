@@ -29,6 +29,8 @@ internal sealed class CommandFeed(
     private (long Number, DateTimeOffset StartedAt, JobCommands? Commands) _lastRead;
     private long _reads;
     private long _nextReadAt = long.MinValue;
+    private long _resignedTerm;
+    private long _resignationSeenAt = long.MinValue;
     private int _failures;
     private int _isWriting;
 
@@ -36,6 +38,9 @@ internal sealed class CommandFeed(
     public CancellationToken Changed => Volatile.Read(ref _changed).Token;
 
     public bool HasRead => Volatile.Read(ref _lastRead.Commands) is not null;
+
+    /// <summary>The timestamp at which this node first read the latest resignation.</summary>
+    public long ResignationSeenAt => Interlocked.Read(ref _resignationSeenAt);
 
     /// <inheritdoc cref="KnownCommands.For"/>
     public Commands For(WorkDefinition definition, string? key = null, bool existed = true)
@@ -80,6 +85,10 @@ internal sealed class CommandFeed(
         lock (_gate)
             _known[definition.Name].SetDisabledEverywhere(isDisabled, jobClock.GetUtcNow());
     }
+
+    /// <summary>Stores that a term was resigned, for the partitions of all nodes.</summary>
+    public Task WriteResignationAsync(long term, CancellationToken cancellationToken) =>
+        store.WriteAsync((_, _) => [JobCommands.ToResignationEntry(term)], cancellationToken);
 
     /// <summary>Wakes all schedulers and supervisors of this node.</summary>
     public void WakeSchedulers() => Interlocked.Exchange(ref _changed, new()).Cancel();
@@ -150,6 +159,11 @@ internal sealed class CommandFeed(
             foreach (var known in _known.Values)
                 hasChanged |= known.Merge(stored, _lastRead.StartedAt);
             _lastRead = (number, startedAt, stored);
+            if (stored.ResignedTerm > _resignedTerm)
+            {
+                _resignedTerm = stored.ResignedTerm;
+                Interlocked.Exchange(ref _resignationSeenAt, context.Clock.GetTimestamp());
+            }
         }
 
         if (hasChanged)

@@ -14,6 +14,7 @@ internal sealed class NodeLog(PartitionService service)
     private Type? _unexpected;
     private string? _refusal;
     private string? _shortage;
+    private bool _wasFencedOut;
 
     /// <summary>Why this node's requests keep failing, or null.</summary>
     public string? Error { get; private set; }
@@ -54,6 +55,14 @@ internal sealed class NodeLog(PartitionService service)
     {
         if (Interlocked.Exchange(ref _refusal, reason) != reason && reason is not null)
             PartitionLog.Refused(Context.Logger, Context.Election, service.Name, reason);
+    }
+
+    public void OnFencedOut(bool isFencedOut)
+    {
+        var isNew = isFencedOut && !_wasFencedOut;
+        _wasFencedOut = isFencedOut;
+        if (isNew)
+            PartitionLog.FencedOut(Context.Logger, Context.Election, service.Name);
     }
 
     public void OnShortage(string? problem)

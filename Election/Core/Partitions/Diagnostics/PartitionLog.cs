@@ -37,6 +37,16 @@ internal static partial class PartitionLog
         "could not renew their leases")]
     public static partial void Lost(ILogger logger, string election, string service, int count);
 
+    [LoggerMessage(161, LogLevel.Error,
+        "Election '{Election}': the writes of partitions of '{Service}' are refused although this node owns them, " +
+        ElectionLog.FencedOutAdvice)]
+    public static partial void FencedOut(ILogger logger, string election, string service);
+
+    [LoggerMessage(162, LogLevel.Warning,
+        "Election '{Election}': the resignation could not be stored, so partitions that are fenced out keep their " +
+        "terms. If there are any, make the leader resign again: {Reason}")]
+    public static partial void ResignationNotStored(ILogger logger, string election, string reason);
+
     [LoggerMessage(98, LogLevel.Error, "Election '{Election}': updating the partitions of '{Service}' failed")]
     public static partial void TickFailed(ILogger logger, string election, string service, Exception exception);
 }

@@ -16,8 +16,8 @@ internal enum SlotState : byte
     Failed = (byte)'f',
 
     /// <summary>
-    /// The job's last run failed in an earlier term, so the failure says nothing about this node. A
-    /// <see cref="NodeReport"/> stores it with the character of <see cref="Failed"/>.
+    /// The job's last run failed in an earlier term, or a fence has refused this term, so the failure says nothing
+    /// about this node. A <see cref="NodeReport"/> stores it with the character of <see cref="Failed"/>.
     /// </summary>
     FailedEarlier = 0x80,
 }

@@ -33,6 +33,16 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
 
     public int KeyCount => _index.Positions.Count;
 
+    /// <summary>Whether another election has fenced out one of this node's partitions.</summary>
+    public bool IsFencedOut
+    {
+        get
+        {
+            lock (_gate)
+                return _leases.Values.Any(lease => lease.IsFencedOut);
+        }
+    }
+
     /// <summary>
     /// How many partitions are handed over at a time. More would prolong each one's gap, and fewer would take too many
     /// ticks on a busy node.
@@ -237,11 +247,11 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         return replacementState is null or SlotState.None or SlotState.Blocked;
     }
 
-    /// <summary>Prepares a planned move. Returns whether it can take place, and fits into the current wave.</summary>
+    /// <summary>Prepares a planned move. Returns whether a handover is due, and fits into the current wave.</summary>
     private bool TryJoinWave(PartitionLease lease, PartitionPlan plan, Roster? roster, ref int handovers)
     {
         var isReady = IsReadyToMove(lease, plan, roster);
-        if (!lease.PrepareMove(isReady))
+        if (!lease.PrepareMove(isReady) && !lease.NeedsNewTerm)
             return false;
 
         handovers++;

@@ -122,6 +122,15 @@ internal sealed class PartitionLease
     /// <summary>Whether the term is to end, because it is being handed over or runs no work.</summary>
     public bool IsLeaving => Candidate.Leadership is { } held && (held == _unused || held.StopReason is not null);
 
+    /// <inheritdoc cref="LeaderLoop.IsFencedOut"/>
+    public bool IsFencedOut => Candidate.Context.Node.LeaderLoop?.IsFencedOut == true;
+
+    /// <summary>
+    /// Whether the election's leader was made to resign after a fence had refused this term. An earlier resignation
+    /// does not count, because only a later one says that the other election has been stopped.
+    /// </summary>
+    public bool NeedsNewTerm => Refusal?.IsBefore(_service.Work.Commands.ResignationSeenAt) == true;
+
     /// <summary>Whether a handover has just begun. One with a long drain must not hold up the others.</summary>
     public bool IsHandingOver => Intent == LeaseIntent.HandOver && Observer.OtherLeader is null &&
         Clock.GetElapsedTime(_handover.StartedAt) < _service.Times.FastTick;
@@ -188,8 +197,9 @@ internal sealed class PartitionLease
             if (!WorkHealth.HasPartitionFailed(work.Outcomes))
                 return work.IsRunning ? SlotState.Running : SlotState.Owned;
 
+            // The planner would move a refused partition, and so begin a new term while the other election may live.
             var failedInEarlierTerm = work is ScheduledJob { Error: null };
-            return failedInEarlierTerm ? SlotState.FailedEarlier : SlotState.Failed;
+            return failedInEarlierTerm || Refusal?.HasOccurred == true ? SlotState.FailedEarlier : SlotState.Failed;
         }
     }
 
@@ -199,6 +209,8 @@ internal sealed class PartitionLease
     /// <summary>A campaign that only waits has no result, so it counts as accepted once it could have failed.</summary>
     private bool IsQueued => Candidate.Loop.CampaignStartedAt <
         Clock.GetTimestamp() - RequestTimeout.ForLease(_service.Times.LeaseDuration).ToTicksOf(Clock);
+
+    private TermRefusal? Refusal => IsHeld ? Candidate.Context.Node.LeaderLoop?.Refusal : null;
 
     private TimeProvider Clock => _service.Context.Clock;
 
