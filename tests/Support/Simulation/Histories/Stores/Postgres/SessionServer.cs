@@ -141,7 +141,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
             WakeAll(w => w.Holder == before);
         }
 
-        foreach (var lease in isLast ? [] : leases)
+        // A lease without a term was never visible to other nodes.
+        foreach (var lease in isLast ? [] : leases.Where(s => s.Term.Token > 0))
             Notify(lease.Term.Election, isFree: true);
         return true;
     }
