@@ -88,8 +88,13 @@ internal sealed class LeaseServer(
         if (!tables.HasWaitersTable)
             await connection.RunAsync(
                 [new($"CREATE TEMPORARY TABLE {PostgresSchema.WaitersTable}")], cancellationToken);
+        // A crash may undo these changes, so they do not wait for the disk.
         await connection.RunAsync(
-            [WaiterRegistry.Sweep(), RenewalRecords.Sweep(), new(InsertMarker)], cancellationToken);
+            [
+                WaiterRegistry.Sweep(), RenewalRecords.Sweep(), new(InsertMarker),
+                new($"SELECT {Sql.AsynchronousCommit}"),
+            ],
+            cancellationToken);
         var keys = new AdvisoryLockKeys(
             tables.Schema
             ?? throw errors.CreateException(
