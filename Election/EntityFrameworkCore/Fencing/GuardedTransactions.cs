@@ -47,10 +47,13 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
     private static readonly Lazy<IDisposable> AllListeners =
         new(() => DiagnosticListener.AllListeners.Subscribe(new GuardedTransactions()));
 
+    /// <summary>Subscribes to the events of every context.</summary>
+    public static void ObserveAll() => _ = AllListeners.Value;
+
     /// <summary>Subscribes to the events of a context. Call it before guarding its transaction.</summary>
     public static void Observe(DatabaseFacade database)
     {
-        _ = AllListeners.Value;
+        ObserveAll();
         if (database.GetService<DiagnosticSource>() is DiagnosticListener listener)
             Subscribe(listener);
         ContextCommands.ResumeEvents(database);

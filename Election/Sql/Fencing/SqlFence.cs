@@ -95,7 +95,9 @@ public static class SqlFence
         if (guard.ChangesSession)
         {
             throw FenceTable.CreateUnguardedException(
-                "A transaction that the application has begun", "Begin it with SqlFencedTransaction.BeginAsync");
+                "A transaction that the application has begun",
+                "Begin it with SqlFencedTransaction.BeginAsync, or if a DbContext has begun it, call " +
+                "Database.FenceAsync on that context");
         }
 
         return guard;

@@ -34,8 +34,8 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
 
     /// <summary>Gets the transaction, to pass to commands. Commit it with <see cref="CommitAsync"/>.</summary>
     /// <remarks>
-    /// If an EF Core context joins it, call <c>Database.FenceAsync</c> after <c>UseTransaction</c>, or save with
-    /// <c>SaveChangesFencedAsync</c>. Otherwise a save turns autocommit on, which on MySQL commits the transaction.
+    /// An EF Core context can join it with <c>UseTransaction</c> if the application references
+    /// AspireElection.EntityFrameworkCore.
     /// </remarks>
     public DbTransaction Transaction => _transaction!;
 
@@ -174,6 +174,8 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         await _fence.LimitIdleTimeAsync(_transaction, cancellationToken);
         await _fence.AdvanceAsync(_transaction, term, cancellationToken);
         _guard = _fence.CreateGuard(_transaction, term);
+        if (_guard.ChangesSession)
+            JoiningContexts.Guard(Connection);
         await _guard.HoldAsync(cancellationToken);
     }
 

@@ -12,6 +12,8 @@ namespace AspireElection.Tests.EntityFrameworkCore;
 public abstract class MySqlProtocolContextFenceTests(MySqlProtocolServer server, ServerVersion version)
     : ServerContextFenceTests
 {
+    private static readonly string JoiningApp = Command.AssemblyPath("JoiningApp");
+
     public override async ValueTask InitializeAsync()
     {
         // A schema is a database here, which the fence does not create.
@@ -72,6 +74,35 @@ public abstract class MySqlProtocolContextFenceTests(MySqlProtocolServer server,
         Assert.Empty(await ReadAsync());
     }
 
+    /// <summary>It needs a process of its own, because any fenced call through EF Core observes all contexts.</summary>
+    [Fact]
+    public async Task A_context_that_only_joins_a_fenced_transaction_is_committed_with_it()
+    {
+        Assert.Empty(await RunAppAsync(JoiningApp));
+        Assert.Equal("committed", await server.QueryAsync("SELECT GROUP_CONCAT(Id) FROM Notes"));
+    }
+
+    [Fact]
+    public async Task A_connection_that_a_context_could_join_is_refused_without_the_EF_Core_package()
+    {
+        var copy = Directory.CreateTempSubdirectory("election-app-");
+        try
+        {
+            string[] omitted = ["AspireElection.EntityFrameworkCore.dll", "JoiningApp.deps.json"];
+            foreach (var file in new FileInfo(JoiningApp).Directory!.GetFiles().ExceptBy(omitted, file => file.Name))
+                file.CopyTo(Path.Combine(copy.FullName, file.Name));
+
+            var output = await RunAppAsync(Path.Combine(copy.FullName, "JoiningApp.dll"));
+
+            Assert.Contains("Add the package AspireElection.EntityFrameworkCore", output, StringComparison.Ordinal);
+            Assert.Equal(0L, await server.QueryAsync("SELECT COUNT(*) FROM Notes"));
+        }
+        finally
+        {
+            copy.Delete(recursive: true);
+        }
+    }
+
     [Fact]
     public async Task An_ambient_transaction_without_XA_is_refused()
     {
@@ -108,6 +139,9 @@ public abstract class MySqlProtocolContextFenceTests(MySqlProtocolServer server,
     private protected override void Configure(
         DbContextOptionsBuilder options, Func<ExecutionStrategyDependencies, IExecutionStrategy> strategy) =>
         options.UseMySql(server.ConnectionString, version, mysql => mysql.ExecutionStrategy(strategy));
+
+    private Task<string> RunAppAsync(string app) => Command.SucceedAsync(
+        "dotnet", [app, server.ConnectionString + ";AllowUserVariables=true;UseAffectedRows=false"]);
 }
 
 public sealed class MariaDbContextFenceTests(MariaDbServer server)
