@@ -132,7 +132,7 @@ internal abstract class Dialect
     public virtual string? ProbeTransaction => null;
 
     /// <summary>
-    /// Takes the election and a random number, by which <see cref="CheckTransaction"/> tells the current transaction
+    /// Takes the election and a random number, by which <see cref="CheckTransaction"/> distinguishes this transaction
     /// from one that the session has begun by itself. Null if that needs no mark.
     /// </summary>
     public virtual string? MarkTransaction(TableName table) => null;

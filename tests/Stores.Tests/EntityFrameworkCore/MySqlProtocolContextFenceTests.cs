@@ -74,7 +74,7 @@ public abstract class MySqlProtocolContextFenceTests(MySqlProtocolServer server,
         Assert.Empty(await ReadAsync());
     }
 
-    /// <summary>It needs a process of its own, because any fenced call through EF Core observes all contexts.</summary>
+    /// <summary>It needs a new process, because any fenced call through EF Core observes all contexts.</summary>
     [Fact]
     public async Task A_context_that_only_joins_a_fenced_transaction_is_committed_with_it()
     {
