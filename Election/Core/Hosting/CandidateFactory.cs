@@ -27,7 +27,9 @@ internal static class CandidateFactory
     public static Candidate Create(IServiceProvider services, string election)
     {
         var (options, logger) = (GetOptions(services, election), CreateLogger(services));
+        var cultures = services.GetRequiredService<ApplicationCultures>();
         var runtime = ElectionRuntime.Of(services);
+        runtime = runtime with { Threads = runtime.Threads.With(cultures) };
         // At build time the store and the jobs may lack their connection strings.
         if (BuildTool.IsRunning)
             return new Candidate(election, new InProcessStore(runtime.Clock), options, logger, runtime);
@@ -43,7 +45,12 @@ internal static class CandidateFactory
         lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobAttempt.OnHostStopping(), null);
         var controller = candidate.Work;
         controller.Attach(
-            () => WorkloadFactory.Create(services, candidate, controller, store, options),
+            () =>
+            {
+                // Work can run before the host starts, for a caller that waits for a job or reads a cache.
+                cultures.Capture();
+                return WorkloadFactory.Create(services, candidate, controller, store, options);
+            },
             new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)
             {
                 OnEarlyWork = () =>

@@ -27,6 +27,7 @@ internal static class JobValidation
                 $"allowed: {ElectionOptionsValidator.NameRule}")
             .Concat(all.GroupBy(work => work.Name, work => work.Class).Where(same => same.Count() > 1)
                 .Select(same => DescribeDuplicate(same.Key, same, hosted)))
+            .Concat(jobs.OfType<ScopedJob>().SelectMany(job => job.Problems))
             .Concat(jobs.Select(ValidateSchedule).Concat(hosted.Select(s => s.Validate(services))).OfType<string>())
             .ToList();
         if (problems.Count > 0)
@@ -49,7 +50,7 @@ internal static class JobValidation
     private static string ClassOf(ILeaderJob job) => job switch
     {
         DelegateJob => Function,
-        IReloadableJob => job.GetType().GenericTypeArguments[0].Name,
+        ScopedJob scoped => scoped.Class.Name,
         _ => job.GetType().Name,
     };
 

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Migrations;
@@ -22,6 +23,6 @@ internal sealed class ServiceMigrationStep<TService>(
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
     {
         await using var scope = scopes.CreateAsyncScope();
-        await migrate(scope.ServiceProvider.GetRequiredService<TService>(), cancellationToken);
+        await NestedTask.AwaitAsync(migrate(scope.ServiceProvider.GetRequiredService<TService>(), cancellationToken));
     }
 }

@@ -12,7 +12,10 @@ internal abstract class ElectionThreads
     private const int MaxBlockedReports = 32;
 
     /// <summary>The implementation that uses real threads.</summary>
-    public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance);
+    public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance) { IsDefault = true };
+
+    /// <summary>Whether these are the threads of <see cref="Default"/>, possibly with a host's cultures.</summary>
+    public bool IsDefault { get; private init; }
 
     /// <inheritdoc cref="PoolMonitor.StarvedAt"/>
     public virtual long PoolStarvedAt => long.MinValue;
@@ -75,6 +78,9 @@ internal abstract class ElectionThreads
     /// <inheritdoc cref="Track{T}"/>
     public virtual Task Track(Task task) => task;
 
+    /// <summary>Returns a view of the same threads that starts application code with the given cultures.</summary>
+    public virtual ElectionThreads With(ApplicationCultures cultures) => this;
+
     /// <summary>Starts application code on the thread pool.</summary>
     public abstract Task Start(Func<Task> work);
 
@@ -117,6 +123,7 @@ internal abstract class ElectionThreads
         private readonly DedicatedThreads _work = new("election work", int.MaxValue, start);
         private readonly DedicatedThreads _renewals = new("election renewals", int.MaxValue, start);
         private readonly DedicatedThreads _reports = new("election reports", MaxBlockedReports, start);
+        private ApplicationCultures? _cultures;
 
         public ProcessThreads(TimeProvider clock)
             : this(clock, thread => thread.UnsafeStart())
@@ -141,9 +148,16 @@ internal abstract class ElectionThreads
         public override ConfiguredTaskAwaitable YieldAsync() =>
             Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-        public override Task Start(Func<Task> work) => Start(work, TaskScheduler.Default);
+        public override ElectionThreads With(ApplicationCultures cultures)
+        {
+            var view = (ProcessThreads)MemberwiseClone();
+            view._cultures = cultures;
+            return view;
+        }
 
-        public override Task StartLongRunning(Func<Task> work) => Start(work, _work);
+        public override Task Start(Func<Task> work) => Start(_cultures?.ApplyTo(work) ?? work, TaskScheduler.Default);
+
+        public override Task StartLongRunning(Func<Task> work) => Start(_cultures?.ApplyTo(work) ?? work, _work);
 
         public override Task StartRenewals(Func<Task> renewals) => Start(renewals, _renewals);
 

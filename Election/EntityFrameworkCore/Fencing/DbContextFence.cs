@@ -104,7 +104,7 @@ public static class DbContextFence
             options,
             async token =>
             {
-                await operation(token);
+                await NestedTask.AwaitAsync(operation(token));
                 return true;
             },
             cancellationToken);
@@ -138,10 +138,18 @@ public static class DbContextFence
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(operation);
         if (!await NeedsTransactionAsync(database, term, options, cancellationToken))
-            return await operation(cancellationToken);
+            return await RunAsync(cancellationToken);
         var context = database.GetService<ICurrentDbContext>().Context;
-        return await new FencedExecution<TResult>(context, term, options, new DelegateWork<TResult>(context, operation))
+        return await new FencedExecution<TResult>(context, term, options, new DelegateWork<TResult>(context, RunAsync))
             .RunAsync(cancellationToken);
+
+        // If the result is a task, its writes would otherwise follow the commit, without a fence.
+        async Task<TResult> RunAsync(CancellationToken token)
+        {
+            var running = operation(token);
+            await NestedTask.AwaitAsync(running);
+            return await running;
+        }
     }
 
     /// <summary>

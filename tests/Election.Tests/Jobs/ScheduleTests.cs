@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Tests job schedules that change, throw or were written for another scheduler.</summary>
+/// <summary>Tests job schedules that change or throw, and the syntax of cron expressions.</summary>
 public sealed class ScheduleTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -92,35 +92,6 @@ public sealed class ScheduleTests
     }
 
     [Theory]
-    [InlineData("0 0 8 ? * 2", "'2' means TUE here, but MON in Quartz")]
-    [InlineData("0 0 8 ? * 2-6", "'2-6' means TUE-SAT here, but MON-FRI in Quartz")]
-    [InlineData("0 0 8 ? * 6#3", "'6#3' means SAT#3 here, but FRI#3 in Quartz")]
-    [InlineData("0 0 30 2 *", "this date never occurs")]
-    [InlineData("0 2 * * ? *", "If this expression is from AWS, remove its last field")]
-    [InlineData("0 8 ? * 2 *", "If this expression is from AWS, remove its last field")]
-    [InlineData("0 2 * * ?", null)]
-    [InlineData("0 2 * * * *", null)]
-    [InlineData("0 0 2 * * ?", null)]
-    [InlineData("0 0 2 ? * *", null)]
-    [InlineData("0 0 8 ? * MON#2", null)]
-    [InlineData("0 8 * * 1-5", null)]
-    public async Task A_cron_expression_that_differs_in_Quartz_or_AWS_or_never_occurs_is_accepted_with_a_warning(
-        string expression, string? warning)
-    {
-        await using var store = new InProcessStore();
-        await using var replica = await new Replica("one", store, election =>
-            election.AddJob("report", JobSchedule.Cron(expression), () => { }))
-            .StartAsync();
-
-        var warnings = replica.Log.Where(line =>
-            line.Contains("job 'report' has the schedule", StringComparison.Ordinal))
-            .ToList();
-
-        Assert.Equal(warning is null ? 0 : 1, warnings.Count);
-        Assert.All(warnings, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
-    }
-
-    [Theory]
     [InlineData(" 0 8 * * MON\r\n", "2026-01-05T08:00:00Z")]
     [InlineData("0\t8 * * monday-Thursday", "2026-01-01T08:00:00Z")]
     [InlineData("0 8 1 March *", "2026-03-01T08:00:00Z")]
@@ -128,12 +99,6 @@ public sealed class ScheduleTests
     public void Cron_accepts_white_space_and_full_day_and_month_names_and_both_day_fields_must_match(
         string expression, string next) =>
         Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T00:00:00Z")));
-
-    [Theory]
-    [InlineData("0 2 * * ? *", "2026-01-01T12:02:00Z")]
-    [InlineData("0 2 * * ?", "2026-01-02T02:00:00Z")]
-    public void A_daily_expression_from_AWS_runs_every_hour_until_its_year_is_removed(string expression, string next) =>
-        Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T12:00:00Z")));
 
     [Fact]
     public void A_cron_interval_runs_in_both_passes_of_the_hour_repeated_when_daylight_saving_time_ends() =>

@@ -82,7 +82,7 @@ public sealed class WaitForJobTests : SimulatedHostTests
         await using var old =
             await new Replica("old", Store, election => election.AddJob("other", Hourly, () => { })).LeadAsync();
         await using var next = new Replica("next", Store, election =>
-            election.AddJob("leap-day", JobSchedule.Cron("0 0 29 2 MON"), () => { }));
+            election.AddJob("leap-day", JobSchedule.Cron("0 0 29 2 MON").MatchBothDays(), () => { }));
 
         _ = next.WaitForAsync("leap-day");
 

@@ -15,8 +15,10 @@ internal static class JobConfiguration
     public const string TimeZone = "TimeZone";
     public const string GracePeriod = "GracePeriod";
     public const string StartWithin = "StartWithin";
+    public const string MatchBothDays = "MatchBothDays";
 
-    public static IReadOnlyList<string> Keys { get; } = [Enabled, Schedule, TimeZone, StartWithin, GracePeriod];
+    public static IReadOnlyList<string> Keys { get; } =
+        [Enabled, Schedule, TimeZone, MatchBothDays, StartWithin, GracePeriod];
 
     /// <summary>Returns the configuration of each job by name.</summary>
     /// <param name="configuration">The host's configuration.</param>
@@ -59,9 +61,10 @@ internal static class JobConfiguration
             return JobOverride.None;
         }
 
-        if (schedule is not null && ErrorOf(new(false, schedule.Text, "UTC")) is { } invalid)
-            problems.Add(schedule.Problem($"{JobOverride.AllowedSchedules}. {invalid}"));
-        if (zone is not null && ErrorOf(new(false, "0 0 * * *", zone.Text)) is { } unknown)
+        var matchBothDays = ReadFlag(sections.Find(MatchBothDays), problems);
+        if (job is JobDefinition { OwnSchedule: var own })
+            CheckSchedule(job.Name, own, schedule, matchBothDays, problems);
+        if (zone is not null && ErrorOf(new(false, "0 0 * * *", zone.Text), JobSchedule.Manual) is { } unknown)
             problems.Add(zone.Problem($"an IANA time zone ID such as Europe/Berlin. {unknown}"));
         var grace = sections.Find(GracePeriod);
         var gracePeriod = grace is null ? null : DurationText.ParseUpTo(grace.Text, JobOverride.MaxInterval);
@@ -72,8 +75,29 @@ internal static class JobConfiguration
         return new JobOverride(!isEnabled, schedule?.Text, zone?.Text)
         {
             GracePeriod = gracePeriod,
+            MatchBothDays = matchBothDays,
             StartWithin = ReadWindow(sections.Find(StartWithin), job, hasSchedule: schedule is not null, problems),
         };
+    }
+
+    private static bool? ReadFlag(ConfiguredValue? value, List<ElectionOptionsProblem> problems)
+    {
+        if (value is null)
+            return null;
+        if (!bool.TryParse(value.Text, out var flag))
+            problems.Add(value.Problem(ConfiguredValue.AllowedBooleans));
+        return flag;
+    }
+
+    /// <summary>Also checks the schedule of the job's code, because a setting can allow its day fields.</summary>
+    private static void CheckSchedule(
+        string job, JobSchedule own, ConfiguredValue? value, bool? matchBothDays, List<ElectionOptionsProblem> problems)
+    {
+        if (ErrorOf(new(false, value?.Text, "UTC") { MatchBothDays = matchBothDays }, own) is not { } invalid)
+            return;
+
+        problems.Add(value?.Problem($"{JobOverride.AllowedSchedules}. {invalid}") ??
+            new($"the schedule of job '{job}'", $"'{own.Expression}'", $"an unambiguous cron expression. {invalid}"));
     }
 
     /// <summary>A configured schedule may replace a cron expression for a while, so it keeps a window valid.</summary>
@@ -90,11 +114,11 @@ internal static class JobConfiguration
         return window;
     }
 
-    private static string? ErrorOf(JobOverride candidate)
+    private static string? ErrorOf(JobOverride candidate, JobSchedule own)
     {
         try
         {
-            candidate.ApplyTo(JobSchedule.Manual);
+            candidate.ApplyTo(own);
             return null;
         }
         catch (ArgumentException invalid)

@@ -4,6 +4,8 @@ using AspireElection.Partitions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using JobFunction = System.Func<
+    AspireElection.Jobs.JobContext, System.Threading.CancellationToken, System.Threading.Tasks.Task>;
 using KeyFunction = System.Func<
     System.IServiceProvider,
     System.Threading.CancellationToken,
@@ -69,7 +71,10 @@ public static class PartitionElectionExtensions
     /// Adds a job that runs on its schedule once for each of a fixed number of partitions, on that
     /// partition's owner. <see cref="JobContext.Partition"/> identifies the partition.
     /// </summary>
-    /// <typeparam name="TJob">The job. It is created in a separate scope for each run.</typeparam>
+    /// <typeparam name="TJob">
+    /// The job. It is resolved from a new scope for each run, or created by its constructor if it is not registered.
+    /// The runs of all partitions on a node share a singleton, also concurrently.
+    /// </typeparam>
     /// <param name="builder">The election.</param>
     /// <param name="count">The number of partitions, at least 1. It must be the same in every build.</param>
     /// <param name="configure">Configures the options.</param>
@@ -87,7 +92,10 @@ public static class PartitionElectionExtensions
     /// Adds a job that runs on its schedule once for each key that the application lists, on that
     /// partition's owner. <see cref="JobContext.Partition"/> identifies the partition.
     /// </summary>
-    /// <typeparam name="TJob">The job. It is created in a separate scope for each run.</typeparam>
+    /// <typeparam name="TJob">
+    /// The job. It is resolved from a new scope for each run, or created by its constructor if it is not registered.
+    /// The runs of all partitions on a node share a singleton, also concurrently.
+    /// </typeparam>
     /// <param name="builder">The election.</param>
     /// <param name="keys">
     /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
@@ -158,6 +166,55 @@ public static class PartitionElectionExtensions
             keys ?? throw new ArgumentNullException(nameof(keys)),
             configure);
 
+    /// <summary>
+    /// Adds a function that returns a <see cref="JobOutcome"/>, and runs on a schedule once for each numbered partition,
+    /// on that partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
+    /// </summary>
+    /// <param name="builder">The election.</param>
+    /// <param name="name">The name of the job: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
+    /// <param name="count">The number of partitions, at least 1. It must be the same in every build.</param>
+    /// <param name="run">Runs the job once for <see cref="JobContext.Partition"/>.</param>
+    /// <param name="configure">Configures the options.</param>
+    /// <param name="retry">The retry policy and time limit. The default is <see cref="JobRetry.Default"/>.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedJob(
+        this ElectionBuilder builder,
+        string name,
+        JobSchedule schedule,
+        int count,
+        Func<JobContext, CancellationToken, Task<JobOutcome>> run,
+        Action<PartitionOptions>? configure = null,
+        JobRetry? retry = null) =>
+        builder.AddPartitionedJob(name, schedule, count, (JobFunction)run, configure, retry);
+
+    /// <summary>
+    /// Adds a function that returns a <see cref="JobOutcome"/>, and runs on a schedule once for each listed key,
+    /// on that partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
+    /// </summary>
+    /// <param name="builder">The election.</param>
+    /// <param name="name">The name of the job: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
+    /// <param name="keys">
+    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
+    /// </param>
+    /// <param name="run">Runs the job once for <see cref="JobContext.Partition"/>.</param>
+    /// <param name="configure">Configures the options.</param>
+    /// <param name="retry">The retry policy and time limit. The default is <see cref="JobRetry.Default"/>.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedJob(
+        this ElectionBuilder builder,
+        string name,
+        JobSchedule schedule,
+        Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys,
+        Func<JobContext, CancellationToken, Task<JobOutcome>> run,
+        Action<PartitionOptions>? configure = null,
+        JobRetry? retry = null) =>
+        builder.AddPartitionedJob(name, schedule, keys, (JobFunction)run, configure, retry);
+
     private static ElectionBuilder AddService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure) =>
         Add(builder, null, count, keys, configure, options =>
@@ -166,19 +223,13 @@ public static class PartitionElectionExtensions
     private static ElectionBuilder AddJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
         where TJob : class, ILeaderJob =>
-        Add(builder, ElectionBuilder.CreateScopedJob<TJob>, count, keys, configure);
+        Add(builder, static services => ScopedJob.OfClass<TJob>(services, checksFields: false), count, keys, configure);
 
     private static Func<IServiceProvider, ILeaderJob> CreateJob(
         string name, JobSchedule schedule, Func<JobContext, CancellationToken, Task> run, JobRetry? retry)
     {
-        ArgumentNullException.ThrowIfNull(name);
-        ArgumentNullException.ThrowIfNull(schedule);
-        ArgumentNullException.ThrowIfNull(run);
-        return _ => new DelegateJob(name, schedule, retry ?? JobRetry.Default, async (context, stopping) =>
-        {
-            await run(context, stopping);
-            return JobOutcome.Done;
-        });
+        var job = DelegateJob.Adapt(name, schedule, run, retry);
+        return _ => job;
     }
 
     private static ElectionBuilder Add(

@@ -22,13 +22,24 @@ internal sealed record JobOverride(bool IsDisabled, string? Schedule, string? Ti
     /// <summary>See <see cref="JobSchedule.StartWithin"/>. Null keeps the job's window.</summary>
     public TimeSpan? StartWithin { get; init; }
 
+    /// <summary>See <see cref="JobSchedule.MatchBothDays"/>. Null keeps the job's choice.</summary>
+    public bool? MatchBothDays { get; init; }
+
     /// <summary>Returns the schedule that is in effect. A run-once job keeps its own.</summary>
-    /// <exception cref="ArgumentException">The configured schedule or time zone is invalid.</exception>
-    public JobSchedule ApplyTo(JobSchedule schedule) => ApplyTimes(schedule) switch
+    /// <exception cref="ArgumentException">That schedule or its time zone is invalid.</exception>
+    public JobSchedule ApplyTo(JobSchedule schedule)
     {
-        { Expression: not null } cron => cron with { StartWindow = StartWithin ?? schedule.StartWindow },
-        var other => other,
-    };
+        var effective = ApplyTimes(schedule);
+        if (effective.Expression is not { } expression)
+            return effective;
+
+        // The choice in the job's code says nothing about an expression that replaces its own.
+        var matchesBothDays = MatchBothDays ?? (schedule.MatchesBothDays && expression == schedule.Expression);
+        if (!matchesBothDays && CronDialects.CheckDayFields(expression) is { } problem)
+            throw new ArgumentException(problem);
+
+        return effective with { StartWindow = StartWithin ?? schedule.StartWindow, MatchesBothDays = matchesBothDays };
+    }
 
     private JobSchedule ApplyTimes(JobSchedule schedule)
     {

@@ -12,7 +12,7 @@ public sealed class JobDeadlineTests
     [InlineData("0 2 * * *", 15)]
     [InlineData("0 0 30 2 *", 15)]
     public void The_default_grace_period_follows_the_schedule(string cron, int minutes) => Assert.Equal(
-        TimeSpan.FromMinutes(minutes), JobDeadline.GetDefaultGracePeriod(JobSchedule.Cron(cron), Due));
+        TimeSpan.FromMinutes(minutes), JobDeadline.GetDefaultGracePeriod(JobSchedule.ParseCron($"{cron} UTC")!, Due));
 
     [Fact]
     public void A_failed_job_of_an_earlier_release_is_due_since_its_first_failure()

@@ -8,10 +8,9 @@ internal static class NewestApplication
     private static readonly string[] s_optional =
     [
         "Microsoft.Data.SqlClient", "Microsoft.Data.Sqlite", "MySqlConnector", "Microsoft.EntityFrameworkCore.Sqlite",
-        "Autofac", "Autofac.Extensions.DependencyInjection",
     ];
 
-    /// <summary>Every package that is not for an AppHost, its dependencies, the SQL drivers and Autofac.</summary>
+    /// <summary>Every package that is not for an AppHost, its dependencies and the SQL drivers.</summary>
     public static IEnumerable<string> Packages =>
         XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
             .Descendants("PackageReference")
