@@ -113,6 +113,9 @@ internal sealed class JobDemand(Candidate node, string job)
         if (observed.IsDown)
             return RunOutlook.Failing;
 
+        if (observed.Record.IsUnreadable && !observed.HasWaitingRequest)
+            return RunOutlook.Idle;
+
         var state = observed.Record.State;
         // The leader polls for requests once per retry period, so a request would only repeat an earlier run.
         var isDueBeforeNextPoll =

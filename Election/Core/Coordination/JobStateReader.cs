@@ -28,7 +28,7 @@ internal static class JobStateReader
         var entries = await ledger.ReadAsync(election, JobState.KeyPrefix, cancellationToken);
         var states = entries.Keys.Select(key => key[JobState.KeyPrefix.Length..])
             .Where(job => job != MigrationJob.JobName && IsStateKey(job))
-            .Select(job => RecordReader.Read(entries, job).ForDisplay(job))
+            .Select(job => Describe(job, RecordReader.Read(entries, job), initial))
             .OfType<JobState>()
             .ToList();
         // A job that ran in a later term shows that the job catalog is not the current leader's.
@@ -62,6 +62,16 @@ internal static class JobStateReader
 
         JobState? Listed(JobState state) =>
             catalog.Jobs.ContainsKey(state.Job) ? state with { View = state.View with { Listed = catalog } } : null;
+    }
+
+    private static JobState? Describe(string job, JobRecord record, IReadOnlyList<JobState> initial)
+    {
+        if (!record.IsUnreadable)
+            return record.ForDisplay(job);
+
+        // A service has no run that could be lost, so its leader replaces the record.
+        var schedule = initial.FirstOrDefault(state => state.Job == job)?.Schedule;
+        return schedule == JobState.ServiceSchedule ? null : UnreadableRecord.Describe(job, record, schedule);
     }
 
     /// <summary>The catalog and a job's other records have a slash in their keys, which no job's name has.</summary>

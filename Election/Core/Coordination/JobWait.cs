@@ -1,5 +1,4 @@
 using AspireElection.Migrations;
-using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
@@ -138,14 +137,15 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         return hasSucceeded;
     }
 
-    /// <summary>Forgets the request once it has an outcome, so that the ordinary wait continues.</summary>
+    /// <summary>Forgets the request once its run has succeeded, so that the ordinary wait continues.</summary>
+    /// <exception cref="InvalidOperationException">The run has ended without a success.</exception>
     private async Task FollowRequestAsync(JobRecord record, CancellationToken cancellationToken)
     {
         if (_request is not { } id)
             return;
 
         var observed = new ObservedJob(record, default);
-        if (!observed.HasServed(id))
+        if (!observed.HasStarted(id))
         {
             var commands = await JobCommands.TryReadAsync(Context.Store, Context.Election, cancellationToken);
             if (commands is null)
@@ -161,7 +161,16 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
 
         _request = null;
         if (outcome != PastRun.Done && !record.IsSkipped)
-            JobLog.RequestedRunEnded(Context.Logger, Context.Election, job.Name, outcome);
+            throw new InvalidOperationException(DescribeEnd(outcome, record));
+    }
+
+    private string DescribeEnd(string outcome, JobRecord record)
+    {
+        var end = outcome == PastRun.Failed ? outcome : $"was {outcome}";
+        var error = outcome == PastRun.Failed ? record.State?.LastError : null;
+        return $"The requested run of job '{job.Name}' of election '{Context.Election}' {end}, and is not repeated. " +
+            $"Call {nameof(Candidate.RunJobAsync)} to request another." +
+            (error is null ? "" : $" Its error was: {error}");
     }
 
     /// <summary>Leaves the leadership to other candidates for as long as only an operator can end the wait.</summary>

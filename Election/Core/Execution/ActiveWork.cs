@@ -36,6 +36,11 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
     /// <summary>Whether an operator has canceled the current run, which then has no other outcome.</summary>
     protected virtual bool IsCanceled => false;
 
+    /// <summary>Called before a result is reported, which a telemetry listener can interrupt by throwing.</summary>
+    protected virtual void OnResult(JobResult result)
+    {
+    }
+
     protected WorkLogScope CreateLogScope() => new(term.Context.Main.Election, Name, Key);
 
     protected void ReportEnd(
@@ -81,21 +86,19 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
         {
             ElectionLog.JobFailed(term.Logger, Name, election, token, logScope.ScheduledTime ?? "none", error);
             ElectionTelemetry.Fail(span, error);
-            result = new(RunOutcome.Failed, default, ErrorText.Of(error))
-            {
-                ErrorType = error.GetType().FullName,
-                Site = ErrorSite.Of(error),
-            };
+            result = JobResult.Of(error);
         }
 
         result = IsCanceled ? new(RunOutcome.Canceled, default) : result;
         var duration = term.Clock.GetElapsedTime(startedAt);
+        result = result with { Duration = duration };
+        OnResult(result);
         span?.SetTag("outcome", result.OutcomeName);
         telemetry.JobEnded(Name, result.OutcomeName, duration);
         if (isRoutine)
             ElectionLog.JobEndedQuietly(term.Logger, Name, election, token, result.OutcomeName);
         else
             ElectionLog.JobEnded(term.Logger, Name, election, token, result.OutcomeName);
-        return result with { Duration = duration, TraceId = span is { Recorded: true } ? $"{span.TraceId}" : null };
+        return result with { TraceId = span is { Recorded: true } ? $"{span.TraceId}" : null };
     }
 }

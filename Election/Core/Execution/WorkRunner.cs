@@ -93,7 +93,7 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
                 background.Wake();
         }
 
-        // Only the application's logger or a listener can make a loop throw. The other loops keep running.
+        // A telemetry listener or a lack of memory can make the services' loop throw. The jobs keep running.
         async Task RunLoggedAsync(Func<Task> loop)
         {
             try
@@ -113,9 +113,12 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         if (slot.Definition.IsService)
             return new SupervisedService(slot, term, new(slot.Definition, term, entries), position, OnServiceChanged);
         var record = RecordReader.Read(entries!, slot.Definition.Name);
-        var job = new ScheduledJob(
-            slot, term, new(slot.Definition, term, record, entries), position, existed: record.State is not null);
-        if (record.State is null && term.Partition is null && !MayHaveLostRecord(slot, term, entries!))
+        var existed = record.State is not null || record.IsUnreadable;
+        var job = new ScheduledJob(slot, term, new(slot.Definition, term, record, entries), position, existed)
+        {
+            HasUnreadableRecord = record.IsUnreadable,
+        };
+        if (!existed && term.Partition is null && !MayHaveLostRecord(slot, term, entries!))
             job.ListEarlierOccurrences();
 
         return job;

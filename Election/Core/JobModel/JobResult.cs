@@ -15,6 +15,12 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
     public bool ReturnedAfterCancellation { get; init; }
 
+    /// <summary>
+    /// Whether the run has failed by returning after its time limit. It may have finished its work, and a job that is
+    /// always a little late must not run all day, so it is not repeated.
+    /// </summary>
+    public bool ReturnedLate { get; init; }
+
     /// <inheritdoc cref="PastRun.TraceId"/>
     public string? TraceId { get; init; }
 
@@ -29,6 +35,13 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
         RunOutcome.Stopped => PastRun.Stopped,
         RunOutcome.Canceled => PastRun.Canceled,
         _ => PastRun.Failed,
+    };
+
+    /// <summary>Returns the result of a run that has thrown, without its duration.</summary>
+    public static JobResult Of(Exception error) => new(RunOutcome.Failed, default, ErrorText.Of(error))
+    {
+        ErrorType = error.GetType().FullName,
+        Site = ErrorSite.Of(error),
     };
 }
 

@@ -100,19 +100,6 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_corrupt_job_state_does_not_prevent_jobs_from_running() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var ran = false;
-        var (writer, _) = await nodes.Nodes.LeaderAsync("node-0");
-        await nodes.Nodes.Store.WriteAsync(
-            writer.Leadership!.Term, JobState.KeyPrefix + "migrations", "{ no state", default);
-        await writer.StopAsync();
-        await nodes.StartLeaderAsync("node-1", Once("migrations", _ => ran = true));
-        await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the job runs");
-    });
-
-    [Fact]
     public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_lease_is_released() =>
         SimulatedWorld.Run(async world =>
         {

@@ -66,10 +66,14 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     private LeaseFacts OfLeaderJob(WorkSlot slot, JobDefinition job, Leadership? leadership, WorkReading? reading)
     {
         var state = reading?.Find(job.Name);
+        var current = slot.FindWorkOf(leadership) as ScheduledJob;
+        var stored = state is { IsSuspended: false } ? state.View.Outcomes : Outcomes.None;
         return new()
         {
             Waiting = leadership is { StopReason: null } ? FindJobWait(slot, leadership) : null,
-            Outcomes = state is { IsSuspended: false } ? state.View.Outcomes : Outcomes.None,
+            // The leader does not read a record again that has been corrected or deleted.
+            Outcomes = current is { HasUnreadableRecord: true } ? current.Outcomes : stored,
+            WriteError = current?.WriteError,
             Expectation = state is null ? null : FindExpectation(job, state, reading!),
         };
     }
@@ -211,6 +215,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             Waiting = lease.Slot.Definition.IsService ? FindPartitionWait(lease, current as SupervisedService) : null,
             Signals = lease.Slot.Signals,
             Outcomes = current?.Outcomes ?? Outcomes.None,
+            WriteError = (current as ScheduledJob)?.WriteError,
             Expectation = state?.View.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
             LastSuccess = state?.LastSuccess,
         };

@@ -3,13 +3,11 @@ namespace AspireElection.Jobs;
 /// <summary>A job that runs only on the leader of an election.</summary>
 /// <remarks>
 /// The token passed to <see cref="RunAsync"/> is canceled when the leader resigns, stops or loses its lease. The job
-/// must then end within <see cref="ElectionOptions.DrainLimit"/>. If it is unfinished, call
-/// <see cref="CancellationToken.ThrowIfCancellationRequested"/>, so that the next leader repeats it.
+/// must then end within <see cref="ElectionOptions.DrainLimit"/>.
 /// <para>
-/// A run that returns after a cancellation keeps its result, because it may have finished; a warning is logged, and
-/// <see cref="PastRun.ReturnedAfterCancellation"/> marks it. The exception is a <see cref="JobSchedule.Once"/> job that
-/// a handover or a lost lease canceled: it is repeated, unless it has <see cref="JobRetry.Never"/> or stopped its own
-/// host.
+/// A run that ends after that is interrupted and repeated, whether it throws an
+/// <see cref="OperationCanceledException"/> or returns. Only a run that has stopped its own host keeps its result. See
+/// also <see cref="JobRetry.FinishOnHandover"/> and <see cref="JobRetry.TimeLimit"/>.
 /// </para>
 /// <para>
 /// Once <see cref="Leadership.Lost"/> is canceled, another node may already be the leader, so every write should carry

@@ -15,6 +15,19 @@ internal sealed class JobJournal(
     /// <summary>The plan that was recorded last.</summary>
     public SavedPlan Plan => Draft.Plan;
 
+    /// <summary>Whether an attempt has been recorded as started, but not as ended.</summary>
+    public bool HasOpenAttempt => _running is not null;
+
+    /// <inheritdoc cref="RecordWriter.Error"/>
+    public string? WriteError => Writer.Error;
+
+    /// <summary>Makes the next save write what an earlier one has failed to.</summary>
+    public void MarkUnsaved()
+    {
+        lock (Gate)
+            IsUnsaved = true;
+    }
+
     public void Update(SavedPlan plan, IReadOnlyList<ClosedRun> closed, DateTimeOffset now)
     {
         lock (Gate)

@@ -59,7 +59,12 @@ internal static class JobRecording
         RunOutcome.Skipped => draft.BeforeRun!.AsSkipped(result.Text),
         RunOutcome.Stopped => draft.State.AsInterrupted(),
         RunOutcome.Failed or RunOutcome.Canceled => draft.Finish(result),
-        _ => draft.Finish(result) with { DoneVersion = draft.Plan.Version, LastSuccess = attempt.Ended },
+        _ => draft.Finish(result) with
+        {
+            DoneVersion = draft.Plan.Version,
+            LastSuccess = attempt.Ended,
+            SucceededRequest = draft.Plan.StartedRequest,
+        },
     };
 
     private static PastRun Describe(RecordDraft draft, ClosedRun closed, DateTimeOffset now) =>

@@ -1,3 +1,4 @@
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
@@ -10,6 +11,8 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
     /// <summary>The wall clock may be adjusted during a wait, so it is read at least this often.</summary>
     private static readonly TimeSpan MaxSleep = TimeSpan.FromMinutes(1);
 
+    private static readonly JobRetry Restarts = new() { MaxDelay = TimeSpan.FromSeconds(30) };
+
     private readonly WakeSignal _wake = new(term.Clock, term.Election.Times.RetryPeriod);
     private IDisposable? _turn;
 
@@ -19,8 +22,65 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
     /// <summary>The jobs of another scheduler that must succeed first.</summary>
     public IReadOnlyList<ScheduledJob> Predecessors { get; init; } = [];
 
-    /// <summary>Returns normally when the term's work must stop, because throwing would delay every handover.</summary>
+    /// <summary>
+    /// Runs until the term's work must stop, and never throws. A job's own exception is its result, but the loop can
+    /// also run out of memory, or call a telemetry listener that throws. It then restarts after a delay.
+    /// </summary>
     public async Task RunAsync()
+    {
+        var clock = term.Election.Clock;
+        BackoffState backoff = default;
+        Exception? failure = null;
+        while (true)
+        {
+            // One more pass follows the stop, to record what the failure has left open.
+            var isLastPass = term.IsEnding;
+            var startedAt = clock.GetTimestamp();
+            failure = await TryScheduleAsync(failure);
+            if (failure is null || isLastPass)
+                return;
+
+            backoff = backoff.AfterServiceFailure(clock.GetElapsedTime(startedAt), Restarts);
+            var delay = Restarts.GetDelay(backoff.Level);
+            TryLogRestart(failure, delay);
+            await clock.PauseAsync(delay, term.Stopping);
+        }
+    }
+
+    public void Wake() => _wake.Set();
+
+    /// <summary>Returns the exception that has ended the loop, or null.</summary>
+    private async Task<Exception?> TryScheduleAsync(Exception? earlierFailure)
+    {
+        try
+        {
+            if (earlierFailure is not null)
+                await Task.WhenAll(jobs.Select(job => job.RecoverAsync(earlierFailure)));
+
+            await ScheduleAsync();
+            return null;
+        }
+        catch (Exception exception)
+        {
+            return exception;
+        }
+    }
+
+    private void TryLogRestart(Exception failure, TimeSpan delay)
+    {
+        try
+        {
+            var names = string.Join(", ", jobs.Select(job => $"'{job.Name}'"));
+            JobLog.SchedulerFailed(term.Logger, term.Context.Main.Election, names, delay.TotalSeconds, failure);
+        }
+        catch (Exception)
+        {
+            // A lack of memory can also prevent the report, and must not prevent the restart.
+        }
+    }
+
+    /// <summary>Returns normally when the term's work must stop, because throwing would delay every handover.</summary>
+    private async Task ScheduleAsync()
     {
         using var whenStopped = _wake.SetOn(term.Stopping);
         using var lastTurn = new Undo(EndTurn);
@@ -55,8 +115,6 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
         }
     }
 
-    public void Wake() => _wake.Set();
-
     private async Task RunAsync(ScheduledJob job, RunReason reason)
     {
         await job.RunAsync(reason);
@@ -85,7 +143,7 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
         var isBlocked = Predecessors.Any(job => job.BlocksLaterJobs);
         foreach (var job in jobs)
         {
-            var decision = JobRules.Decide(job.Plan, now);
+            var decision = job.Decide(now);
             if ((!isBlocked || decision.Run == RunReason.Request) && isAdmitted(job.Name) && !job.Slot.IsYielding)
                 yield return (job, decision);
             isBlocked |= job.BlocksLaterJobs;

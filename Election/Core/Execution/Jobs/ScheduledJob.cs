@@ -6,6 +6,8 @@ namespace AspireElection.Jobs;
 /// <summary>One job during one term: passes its events to <see cref="JobRules"/>, and executes its runs.</summary>
 internal sealed class ScheduledJob : ActiveWork
 {
+    private static readonly TimeSpan SaveRetryInterval = TimeSpan.FromSeconds(10);
+
     private readonly JobDefinition _job;
     private readonly JobJournal _journal;
     private readonly ClosedRunReporter _reporter;
@@ -13,7 +15,10 @@ internal sealed class ScheduledJob : ActiveWork
     private readonly long _firstTerm;
     private readonly bool _takesCommands;
     private volatile bool _hasBegun;
+    private volatile bool _hasUnreadableRecord;
+    private long _saveAgainAt = long.MaxValue;
     private JobAttempt? _attempt;
+    private JobResult? _result;
     private string? _lastError;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
@@ -49,11 +54,13 @@ internal sealed class ScheduledJob : ActiveWork
 
     public override bool HasBegun => _hasBegun;
 
-    public override Outcomes Outcomes => Plan.Failures.ToOutcomes(_job.Policy) with
-    {
-        IsDown = !IsRunning && (Error is not null || HasFailedEarlier),
-        Error = Error ?? (Plan.Failures.FailedRuns > 0 ? _lastError : null),
-    };
+    public override Outcomes Outcomes => HasUnreadableRecord ? UnreadableRecord.Outcomes : OwnOutcomes;
+
+    /// <summary>Whether the stored state cannot be parsed. It stays in the ledger until a run is requested.</summary>
+    public bool HasUnreadableRecord { get => _hasUnreadableRecord; init => _hasUnreadableRecord = value; }
+
+    /// <inheritdoc cref="RecordWriter.Error"/>
+    public string? WriteError => _journal.WriteError;
 
     /// <summary>The run that the next term has to repeat, because it was interrupted or has not ended.</summary>
     public JobRun? InterruptedRun { get; private set; }
@@ -75,10 +82,16 @@ internal sealed class ScheduledJob : ActiveWork
     public bool IsVersionCanceled => Plan is { Schedule.Version: { } version, HasWork: false } plan && !IsRunning &&
         CanceledVersion.Contains(plan.CanceledVersions, version);
 
-    /// <summary>When to read the job's schedule again. A node reads it once for all partitions.</summary>
-    public long PollAt => Term.Partition is null ? _job.PollAt : long.MaxValue;
+    /// <summary>When to save again, or to read the schedule, which all partitions of a node share.</summary>
+    public long PollAt => Math.Min(_saveAgainAt, Term.Partition is null ? _job.PollAt : long.MaxValue);
 
     protected override bool IsCanceled => _attempt!.IsCanceled;
+
+    private Outcomes OwnOutcomes => Plan.Failures.ToOutcomes(_job.Policy) with
+    {
+        IsDown = !IsRunning && (Error is not null || HasFailedEarlier),
+        Error = Error ?? (Plan.Failures.FailedRuns > 0 ? _lastError : null),
+    };
 
     /// <inheritdoc cref="JobRules.OnFirstRecorded"/>
     public void ListEarlierOccurrences() => Plan = JobRules.OnFirstRecorded(Plan, _job.CreatedAt);
@@ -108,11 +121,30 @@ internal sealed class ScheduledJob : ActiveWork
         ReportCrashes(Plan.Failures.Backoff, Plan.Failures.HeldUntil, now);
     }
 
+    /// <summary>Any run would overwrite an unreadable record, so only an operator can start one.</summary>
+    public JobDecision Decide(Moment now) =>
+        HasUnreadableRecord && !Plan.Requests.IsPending ? default : JobRules.Decide(Plan, now);
+
     /// <summary>Records the plan, so that a later leader catches up if there is none when the job is due.</summary>
     public async Task SaveAsync(long nextRunAt)
     {
+        if (HasUnreadableRecord)
+        {
+            KeepUnreadableRecord();
+            return;
+        }
+
+        if (Term.Clock.GetTimestamp() >= _saveAgainAt)
+        {
+            _saveAgainAt = long.MaxValue;
+            _journal.MarkUnsaved();
+        }
+
         UpdateJournal();
         await _journal.SaveAsync(nextRunAt);
+        if (WriteError is not null)
+            _saveAgainAt = Math.Min(_saveAgainAt, Term.Clock.After(SaveRetryInterval));
+
         OnRecorded();
     }
 
@@ -133,6 +165,8 @@ internal sealed class ScheduledJob : ActiveWork
             return null;
 
         var now = Moment.Of(Term.Clock);
+        _result = null;
+        _hasUnreadableRecord = false;
         Plan = JobRules.Start(Plan, reason, now);
         var run = Plan.Running!;
         UpdateJournal();
@@ -145,6 +179,27 @@ internal sealed class ScheduledJob : ActiveWork
         return result;
     }
 
+    /// <summary>Ends an attempt that an exception of the scheduler has left open. A known result is kept.</summary>
+    public async Task RecoverAsync(Exception error)
+    {
+        _journal.MarkUnsaved();
+        if (Plan.Running is not { } run)
+            return;
+
+        if (!_journal.HasOpenAttempt)
+            await _journal.RecordStartAsync(run, RunReason.Repeat, Term.Clock.GetUtcNow());
+
+        await RecordEndAsync(run, _result ?? JobResult.Of(error));
+    }
+
+    protected override void OnResult(JobResult result) => _result = WithReturn(result);
+
+    private JobResult WithReturn(JobResult result) => result with
+    {
+        ReturnedAfterCancellation = _attempt!.ReturnedAfterCancellation,
+        ReturnedLate = _attempt.ReturnedLate,
+    };
+
     private async Task<JobResult> AttemptAsync(JobRun run, RunReason reason, Func<double, Task> report)
     {
         var attempt = _attempt = new JobAttempt(_job, Term, run, report) { OnCanceled = Slot.OnCanceled };
@@ -153,15 +208,14 @@ internal sealed class ScheduledJob : ActiveWork
         span?.SetTag("election.job.attempt", run.Attempts);
         var scope = CreateLogScope().WithRun(attempt.ScheduledTime, run.Attempts);
         var isRoutine = _job.IsRoutine || (Plan.Schedule.Period is not null && reason != RunReason.Request);
-        var result = await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_cancellation), isRoutine);
-        return result with { ReturnedAfterCancellation = attempt.ReturnedAfterCancellation };
+        return WithReturn(await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_cancellation), isRoutine));
     }
 
     private async Task RecordEndAsync(JobRun run, JobResult result)
     {
         var now = Moment.Of(Term.Clock);
-        Plan = JobRules.End(Plan, result, _job.Policy, now);
         _journal.RecordEnd(result);
+        Plan = JobRules.End(Plan, result, _job.Policy, now);
         if (result.Outcome != RunOutcome.Stopped && Term.Leadership.IsTrusted)
             InterruptedRun = null;
 
@@ -190,6 +244,16 @@ internal sealed class ScheduledJob : ActiveWork
     /// <summary>Whether no other node is known to have had a term since an earlier one of this node.</summary>
     private bool Succeeds(ScheduledJob earlier) =>
         (Term.Leadership.Succession.Previous?.Term ?? 0) <= earlier.Term.Leadership.Token;
+
+    private void KeepUnreadableRecord()
+    {
+        Plan = Plan with { Closed = [] };
+        if (_hasBegun)
+            return;
+
+        _hasBegun = true;
+        JobLog.RecordUnreadable(Term.Logger, Term.Context.Main.Election, Name, UnreadableRecord.Error);
+    }
 
     private void OnRecorded()
     {

@@ -33,7 +33,7 @@ internal sealed record WorkProblem(ProblemReason Reason, string Text, bool IsInS
 /// <summary>The lowercase names are attribute values of a metric, on which the alert rules depend.</summary>
 internal enum ProblemReason
 {
-    /// <summary>Work without a schedule keeps failing: a service, a manual job or a key source.</summary>
+    /// <summary>A service, a manual job or a key source keeps failing, or a job's state cannot be written.</summary>
     Failing,
 
     /// <summary>A scheduled job keeps failing. It alerts only when it is also overdue.</summary>

@@ -62,6 +62,11 @@ internal static class ProblemText
         };
     }
 
+    public static WorkProblem Unrecorded(WorkFacts work, List<LeaseFacts> unrecorded) => new(
+        ProblemReason.Failing,
+        $"The state of job '{work.Name}' cannot be written{KeysOf(unrecorded)}, so another node may repeat its runs: " +
+        ErrorOf(new() { Error = unrecorded[0].WriteError }));
+
     public static WorkProblem Overdue(WorkFacts work, List<LeaseFacts> late, TimeSpan time, bool namesError)
     {
         var text = Invariant($"{Subject(work)} is overdue by {Math.Ceiling(time.TotalSeconds)} s{KeysOf(late)}.");

@@ -50,6 +50,9 @@ internal sealed record LeaseFacts
 
     public Outcomes Outcomes { get; init; } = Outcomes.None;
 
+    /// <inheritdoc cref="RecordWriter.Error"/>
+    public string? WriteError { get; init; }
+
     /// <summary>When the next success is expected, or null if none is.</summary>
     public Expectation? Expectation { get; init; }
 

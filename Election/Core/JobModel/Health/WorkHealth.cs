@@ -23,6 +23,7 @@ internal static class WorkHealth
         var failed = expected.Where(lease => HasFailed(work, lease.Outcomes)).ToList();
         var blocked = expected.Where(lease => IsBlocked(work, lease)).ToList();
         var hung = work.Leases.Where(lease => FindIgnoredSignal(lease.Signals) is not null).ToList();
+        var unrecorded = work.Leases.Where(lease => lease.WriteError is not null).ToList();
         var late = expected.Where(lease => GetOverdue(work, lease) > TimeSpan.Zero).ToList();
         var overdue = late.Select(lease => GetOverdue(work, lease)).DefaultIfEmpty().Max();
         WorkProblem?[] problems =
@@ -31,6 +32,7 @@ internal static class WorkHealth
             work.Missing?.Duration > WorkDefinition.RolloutTime ? ProblemText.Missing(work) : null,
             blocked.Count > 0 ? ProblemText.Blocked(work, blocked) : null,
             failed.Count > 0 ? ProblemText.Failed(work, failed) : null,
+            unrecorded.Count > 0 ? ProblemText.Unrecorded(work, unrecorded) : null,
             late.Count > 0 ? ProblemText.Overdue(work, late, overdue, namesError: failed.Count == 0) : null,
             work.Placement is { } placement ? ProblemText.Unplaced(work, placement) : null,
         ];
@@ -42,7 +44,7 @@ internal static class WorkHealth
             Overdue = isJob && !work.IsStateUnknown ? overdue : null,
             OverduePartitions = isJob && work.Placement is not null ? late.Count : null,
             OwnKeys = OwnKeysOf(work.Leases),
-            OwnKeysWithProblem = OwnKeysOf([.. failed, .. blocked, .. late]),
+            OwnKeysWithProblem = OwnKeysOf([.. failed, .. blocked, .. unrecorded, .. late]),
         };
     }
 

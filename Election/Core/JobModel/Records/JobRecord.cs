@@ -23,6 +23,9 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     public static JobRecord None { get; } = new(null, [], []);
 
+    /// <summary>Whether the ledger has a state that cannot be parsed, so that it is unknown what is due.</summary>
+    public bool IsUnreadable { get; init; }
+
     public JobControlRecord Control { get; init; } = JobControlRecord.None;
 
     /// <summary>The last request for this partition alone that has started, or 0.</summary>

@@ -26,6 +26,7 @@ internal static class RecordReader
         var unfinished = UnfinishedList.FromJson(entries.GetValueOrDefault(key + UnfinishedList.KeySuffix));
         return new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
+            IsUnreadable = json is not null && state is null,
             Unfinished = UnfinishedReader.Complete(unfinished, state, runs),
             StoredUnfinished = unfinished,
             CanceledVersions = CanceledVersion.Read(state, entries.GetValueOrDefault(key + CanceledVersion.KeySuffix)),

@@ -24,6 +24,9 @@ internal sealed class RecordWriter(
     private readonly Dictionary<string, string?> _sent = [];
     private int _failures;
 
+    /// <summary>Why the record cannot be written, or null. A short outage of the store does not count.</summary>
+    public string? Error { get; private set; }
+
     private Leadership Leadership => term.Leadership;
 
     /// <summary>Writes what has changed, without retrying, and returns whether that has succeeded.</summary>
@@ -31,7 +34,7 @@ internal sealed class RecordWriter(
     {
         var error = await WriteOrMakeRoomAsync();
         if (error is not null)
-            LogFailure(error, isFirst: true);
+            OnFailed(error);
 
         return error is null;
     }
@@ -40,12 +43,13 @@ internal sealed class RecordWriter(
     /// <param name="nextRunAt">The timestamp of the next run, which ends the retries because it writes again.</param>
     public async Task WriteAsync(long nextRunAt)
     {
-        for (var isFirst = true; await WriteOrMakeRoomAsync() is { } error; isFirst = false)
+        while (await WriteOrMakeRoomAsync() is { } error)
         {
-            LogFailure(error, isFirst);
+            OnFailed(error);
             var runsAgain = nextRunAt != long.MaxValue && !term.Stopping.IsCancellationRequested;
             var remaining = runsAgain ? term.Clock.Until(nextRunAt) : TimeSpan.MaxValue;
-            var isRetryFutile = error is StaleTermException or ArgumentException || !Leadership.IsTrusted;
+            var isRetryFutile =
+                error is StaleTermException || LedgerDetails.IsLedgerFull(error) || !Leadership.IsTrusted;
             var isNextRunDue = remaining == TimeSpan.Zero;
             if (isRetryFutile || isNextRunDue)
                 return;
@@ -88,6 +92,9 @@ internal sealed class RecordWriter(
                 error = await WriteChangesAsync();
         }
 
+        if (error is null)
+            Error = null;
+
         return error;
     }
 
@@ -113,12 +120,16 @@ internal sealed class RecordWriter(
     }
 
     /// <summary>The candidate reports an outage and the end of a term once, instead of each job.</summary>
-    private void LogFailure(Exception error, bool isFirst)
+    private void OnFailed(Exception error)
     {
-        var isSpecific = error is StoreUnavailableException
-            ? _failures == FailuresBeforeWarning && term.Context.Main.Health.Error is null
-            : isFirst;
-        if (isSpecific && Leadership.IsTrusted)
+        var mayBeOutage = error is StoreUnavailableException { IsLedgerFull: false };
+        var isSpecific = !mayBeOutage || (_failures >= FailuresBeforeWarning && term.Context.Main.Health.Error is null);
+        if (!isSpecific || !Leadership.IsTrusted)
+            return;
+
+        var isFirst = Error is null;
+        Error = ErrorText.Of(error);
+        if (isFirst)
             ElectionLog.JobStateNotWritten(term.Logger, job, Leadership.Term.Election, error);
     }
 }

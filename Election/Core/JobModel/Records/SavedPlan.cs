@@ -71,6 +71,10 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int FailedRuns { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
+    /// <inheritdoc cref="FailureState.HasReturnedLate"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasReturnedLate { get; init; }
+
     public int Level { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
     public int Crashes { get; init => field = Math.Clamp(value, 0, MaxCount); }

@@ -28,7 +28,7 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
         // The other errors without an exception are those of the store, which affect all partitions alike.
         var isSpecific =
             eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
-                or JobLog.RetriesExhaustedId or JobLog.ReturnedAfterCancellationId or JobLog.MissedId
+                or JobLog.RetriesExhaustedId or JobLog.RecordUnreadableId or JobLog.MissedId
                 or JobLog.MissedRunsId or JobLog.CanceledId or JobLog.ServiceLoopEndedId
                 or FenceLog.EndedId or FenceLog.RefusedId ||
             (logLevel >= LogLevel.Error && exception is not null);

@@ -4,7 +4,7 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
 
-/// <summary>Tests what a full ledger drops first.</summary>
+/// <summary>Tests what a full ledger drops first, and how it is reported.</summary>
 public sealed class LedgerSpaceTests
 {
     [Fact]
@@ -60,5 +60,34 @@ public sealed class LedgerSpaceTests
             Assert.Equal(1, (await replica.StateAsync("export"))!.Runs);
             Assert.Empty((await job.StateAsync()).View.ErrorSites);
             Assert.Equal(unfinished, await job.UnfinishedAsync());
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_leader_is_degraded_until_it_has_recorded_a_result_that_the_store_refused(bool isFull) =>
+        Deployment.Run(async cluster =>
+        {
+            var runs = 0;
+            var store = new InterceptedStore(cluster.Store)
+            {
+                OnWriteEntry = (key, _) =>
+                {
+                    if (key.StartsWith("jobs/mail", StringComparison.Ordinal))
+                        throw isFull ? new ArgumentException("No room.") : new StoreUnavailableException("No room.");
+                },
+            };
+            var replica = await cluster.StartAsync(
+                election => election.AddJob("mail", JobSchedule.Once("v1"), () => runs++), store: store);
+            await cluster.DelayAsync(40);
+
+            Assert.Contains("The state of job 'mail' cannot be written", await Deployment.HealthOfAsync(replica));
+            Assert.Single(replica.Log, line => line.EndsWith("could not be written", StringComparison.Ordinal));
+
+            store.OnWriteEntry = null;
+            await cluster.DelayAsync(20);
+
+            Assert.Equal((1, LeaderJobStatus.Done), (runs, (await replica.StateAsync("mail"))!.Status));
+            Assert.Equal("", await Deployment.HealthOfAsync(replica));
         });
 }

@@ -26,16 +26,13 @@ public sealed class OrdinaryWorkTests
 
     [Theory]
     [MemberData(nameof(Working))]
-    public void Interrupted_work_is_finished_or_a_warning_says_that_it_may_not_be(string kind, string manner) =>
+    public void Interrupted_work_is_finished_however_it_reacts_to_its_token(string kind, string manner) =>
         Deployment.Run(async cluster =>
         {
-            var old = await DeployTwiceAsync(cluster, kind, manner);
+            await DeployTwiceAsync(cluster, kind, manner);
             await cluster.DelayAsync(150);
 
-            if (manner == "returns" && kind is "nightly" or "manual" or "tenant job")
-                Assert.Contains("ThrowIfCancellationRequested", string.Concat(old), StringComparison.Ordinal);
-            else
-                Assert.InRange(_processed, Items, Items + 2);
+            Assert.InRange(_processed, Items, Items + 2);
             await cluster.AssertHealthyAsync();
         });
 
@@ -59,8 +56,7 @@ public sealed class OrdinaryWorkTests
             }
         });
 
-    /// <summary>Returns the logs of the replaced replicas.</summary>
-    private async Task<List<string>> DeployTwiceAsync(Deployment cluster, string kind, string manner)
+    private async Task DeployTwiceAsync(Deployment cluster, string kind, string manner)
     {
         var seed = SeedVariables.Read("FIRST_SEED", 0) + (ulong)(kind + manner).Sum(letter => letter);
         var add = Define(cluster, kind, manner);
@@ -70,7 +66,6 @@ public sealed class OrdinaryWorkTests
         await Poll.UntilAsync(() => _attempts > 0, "the work starts", within: TimeSpan.FromMinutes(3));
         await cluster.DelayAsync(new SeededRandom(seed).NextDouble() * 60);
         await cluster.RollAsync(add);
-        return [.. first.Log, .. second.Log];
     }
 
     private Action<ElectionBuilder> Define(Deployment cluster, string kind, string manner)

@@ -1,6 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
 
@@ -41,7 +42,7 @@ public sealed class RequestedWaitTests
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
-    public void After_a_cancel_an_earlier_success_ends_the_wait(int cancelAfter) => Deployment.Run(async cluster =>
+    public void The_wait_throws_if_the_requested_run_is_canceled(int cancelAfter) => Deployment.Run(async cluster =>
     {
         var node = await StartPairAsync(
             cluster, election => election.AddLeaderJob("warm", Daily, (_, token) => cluster.DelayAsync(30, token)));
@@ -53,41 +54,93 @@ public sealed class RequestedWaitTests
         Assert.True(await node.Node.CancelJobAsync("warm"));
         await cluster.DelayAsync(10);
 
-        Assert.True(wait.IsCompletedSuccessfully);
-        Assert.Single(node.Log, line => line.Contains("the requested run of job 'warm' ended as canceled"));
+        Assert.True(wait.IsCompleted);
+        Assert.Contains("was canceled", (await Assert.ThrowsAsync<InvalidOperationException>(() => wait)).Message);
     });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void After_the_last_failure_waits_throw_until_another_run_has_succeeded(bool isOnce) =>
+        Deployment.Run(async cluster =>
+        {
+            var runs = 0;
+            var node = await StartPairAsync(cluster, election => election.AddLeaderJob(
+                "warm",
+                isOnce ? JobSchedule.Once("v1") : Daily,
+                (_, _) => ++runs is 2 or 3 ? throw new IOException("No route.") : Task.CompletedTask,
+                new JobRetry { MaxRetries = 1 }));
+            await node.Node.RunJobAsync("warm");
+
+            var error = await Assert.ThrowsAsync<InvalidOperationException>(() => node.WaitForAsync("warm"));
+            Assert.Equal(3, runs);
+            Assert.EndsWith("Its error was: No route.", error.Message);
+            await Assert.ThrowsAsync<InvalidOperationException>(() => node.WaitForAsync("warm"));
+
+            await cluster.Replicas[0].Node.RunJobAsync("warm");
+            await cluster.DelayAsync(5);
+            await node.WaitForAsync("warm");
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_handover_ends_the_wait_only_if_the_requested_run_is_not_repeated(bool repeats) =>
+        Deployment.Run(async cluster =>
+        {
+            var retry = repeats ? JobRetry.Default : JobRetry.Never;
+            var node = await StartPairAsync(
+                cluster, e => e.AddLeaderJob("warm", Daily, (_, token) => cluster.DelayAsync(30, token), retry));
+            await cluster.DelayAsync(60);
+            await node.Node.RunJobAsync("warm");
+            var wait = node.Node.WaitForJobAsync("warm");
+            await cluster.DelayAsync(10);
+
+            await cluster.StopAsync(cluster.Replicas[0]);
+            await cluster.DelayAsync(60);
+
+            Assert.Equal(repeats ? TaskStatus.RanToCompletion : TaskStatus.Faulted, wait.Status);
+        });
 
     [Fact]
-    public void After_its_last_failure_the_wait_continues_until_a_later_success() => Deployment.Run(async cluster =>
-    {
-        var runs = 0;
-        var node = await StartPairAsync(cluster, election => election.AddLeaderJob(
-            "warm",
-            JobSchedule.Every(TimeSpan.FromMinutes(10)),
-            (_, _) => ++runs is 2 or 3 ? throw new IOException("No route.") : Task.CompletedTask,
-            new JobRetry { MaxRetries = 1 }));
-        await node.Node.RunJobAsync("warm");
+    public void The_wait_does_not_throw_for_a_later_run_if_the_requested_one_has_succeeded() =>
+        Deployment.Run(async cluster =>
+        {
+            var runs = 0;
+            var node = await StartPairAsync(cluster, election => election.AddLeaderJob(
+                "warm",
+                JobSchedule.Every(TimeSpan.FromMinutes(1)),
+                (_, _) => ++runs == 3 ? throw new IOException("No route.") : Task.CompletedTask,
+                JobRetry.Never));
+            await node.Node.RunJobAsync("warm");
+            await cluster.DelayAsync(90);
 
-        await node.Node.WaitForJobAsync("warm");
+            await node.WaitForAsync("warm");
 
-        Assert.Equal(4, runs);
-        Assert.Single(node.Log, line => line.Contains("the requested run of job 'warm' ended as failed"));
-    });
+            Assert.Equal(4, runs);
+        });
 
     [Fact]
-    public void The_last_failure_of_a_requested_once_job_is_logged() => Deployment.Run(async cluster =>
-    {
-        var failure = Task.FromException(new IOException("No route."));
-        var node = await StartPairAsync(
-            cluster, e => e.AddLeaderJob("warm", JobSchedule.Once("v1"), (_, _) => failure, JobRetry.Never));
-        await node.Node.RunJobAsync("warm");
-        var wait = node.Node.WaitForJobAsync("warm");
+    public void The_wait_throws_although_the_history_still_ends_with_an_earlier_success() =>
+        Deployment.Run(async cluster =>
+        {
+            var runs = 0;
+            var store = new InterceptedStore(cluster.Store);
+            var node = await cluster.StartAsync(
+                election => election.AddLeaderJob(
+                    "warm",
+                    Daily,
+                    (_, _) => ++runs == 2 ? throw new IOException("No route.") : Task.CompletedTask,
+                    JobRetry.Never),
+                store: store);
+            store.WriteWaitsFor = (key, token) => cluster.DelayAsync(key == "jobs/warm/runs" ? 20 : 0, token);
+            await node.Node.RunJobAsync("warm");
+            var wait = node.Node.WaitForJobAsync("warm");
 
-        await cluster.DelayAsync(10);
+            await cluster.DelayAsync(10);
 
-        Assert.False(wait.IsCompleted);
-        Assert.Single(node.Log, line => line.Contains("the requested run of job 'warm' ended as failed"));
-    });
+            Assert.Equal(TaskStatus.Faulted, wait.Status);
+        });
 
     [Fact]
     public void A_wait_for_requested_migrations_returns_after_they_have_run_again() => Deployment.Run(async cluster =>

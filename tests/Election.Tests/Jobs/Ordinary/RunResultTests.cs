@@ -9,56 +9,127 @@ namespace AspireElection.Tests.Jobs.Ordinary;
 /// <summary>Tests when a run is canceled, and what it means if the job then returns.</summary>
 public sealed class RunResultTests
 {
+    private static readonly JobSchedule Daily = JobSchedule.Every(TimeSpan.FromDays(1));
+
     [Theory]
-    [InlineData("once", 2)]
-    [InlineData("never", 1)]
-    [InlineData("stops its host", 1)]
-    [InlineData("time limit", 1)]
-    [InlineData("recurring", 1)]
-    public void A_return_after_a_cancellation_is_marked_and_only_an_interrupted_Once_job_is_repeated(
-        string kind, int expected) => Deployment.Run(async cluster =>
+    [InlineData("once", "interrupted done")]
+    [InlineData("once without retries", "interrupted done")]
+    [InlineData("recurring", "interrupted done")]
+    [InlineData("recurring without retries", "interrupted")]
+    [InlineData("stops its host", "done")]
+    public void A_run_that_returns_in_a_handover_is_interrupted_unless_it_has_stopped_its_host(
+        string kind, string expected) => Deployment.Run(async cluster =>
     {
         var starts = 0;
-        var schedule = kind == "recurring" ? JobSchedule.Every(TimeSpan.FromDays(1)) : JobSchedule.Once("v1");
-        var retry = kind == "never" ? JobRetry.Never
-            : new JobRetry { TimeLimit = kind == "time limit" ? TimeSpan.FromSeconds(1) : null };
-        var old = await cluster.StartAsync(Add);
+        var schedule = kind.Contains("once") ? JobSchedule.Once("v1") : Daily;
+        var retry = kind.Contains("without retries") ? JobRetry.Never : JobRetry.Default;
+        await cluster.StartAsync(Add);
 
         await cluster.RollAsync(Add);
         await cluster.DelayAsync(30);
 
-        Assert.Equal(expected, starts);
-        Assert.True((await cluster.Replicas[0].StateAsync("import"))!.LastRuns[0].ReturnedAfterCancellation);
-        Assert.Single(old.Log, line => line.Contains("ThrowIfCancellationRequested"));
+        var runs = (await cluster.Replicas[0].StateAsync("import"))!.LastRuns;
+        Assert.Equal(expected, string.Join(' ', runs.Select(run => run.Outcome)));
+        Assert.Equal(runs.Count, starts);
+        Assert.True(runs[0].ReturnedAfterCancellation);
 
         void Add(ElectionBuilder election) => election.AddLeaderJob("import", schedule, RunAsync, retry);
 
         async Task RunAsync(JobContext context, CancellationToken token)
         {
             if (++starts == 1 && kind == "stops its host")
-                context.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+                StopHost(context.Services);
             while (starts == 1 && !token.IsCancellationRequested)
                 await cluster.DelayAsync(1, default);
         }
     });
 
     [Fact]
-    public void A_versioned_migration_that_returns_after_a_cancellation_does_not_run_twice() =>
+    public void A_run_that_stops_its_host_only_after_a_resignation_is_repeated() => Deployment.Run(async cluster =>
+    {
+        var starts = 0;
+        var old = await cluster.StartAsync(Add);
+        await cluster.StartAsync(Add);
+
+        await old.Node.ResignAsync();
+        await cluster.DelayAsync(30);
+
+        Assert.Equal(2, starts);
+
+        void Add(ElectionBuilder election) => election.AddLeaderJob("import", Daily, async (context, token) =>
+        {
+            if (++starts > 1)
+                return;
+
+            await Task.WhenAny(cluster.DelayAsync(999, token));
+            StopHost(context.Services);
+        });
+    });
+
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 1)]
+    public void A_versioned_step_that_returns_in_a_shutdown_is_repeated_unless_it_has_stopped_its_host(
+        bool stopsHost, int expected) => Deployment.Run(async cluster =>
+    {
+        var (earlierStarts, starts) = (0, 0);
+        var old = await cluster.StartAsync(Add);
+        await Poll.UntilAsync(() => starts == 1, "the migration starts");
+
+        await cluster.StopAsync(old);
+        await (await cluster.StartAsync(Add)).WaitForAsync();
+
+        Assert.Equal((1, expected), (earlierStarts, starts));
+
+        void Add(ElectionBuilder election) => election
+            .AddMigrations<IServiceScopeFactory>((_, _) => Task.FromResult(++earlierStarts), "v1")
+            .AddMigrations<IServiceProvider>(MigrateAsync, "v1");
+
+        Task MigrateAsync(IServiceProvider services, CancellationToken token)
+        {
+            if (++starts == 1 && stopsHost)
+                StopHost(services);
+            return Task.WhenAny(cluster.DelayAsync(starts == 1 ? 999 : 0, token));
+        }
+    });
+
+    [Fact]
+    public void A_run_that_returns_after_its_time_limit_has_failed_and_waits_until_it_is_due_or_requested() =>
         Deployment.Run(async cluster =>
         {
             var starts = 0;
-            var old = await cluster.StartAsync(Add);
-            await Poll.UntilAsync(() => starts == 1, "the migration starts");
+            await cluster.StartAsync(Add);
+            await cluster.DelayAsync(60);
+            await cluster.RollAsync(Add);
+            await cluster.DelayAsync(60);
 
-            await cluster.StopAsync(old);
-            await (await cluster.StartAsync(Add)).WaitForAsync();
+            var replica = cluster.Replicas[0];
+            var state = (await replica.StateAsync("import"))!;
+            Assert.Equal((1, LeaderJobStatus.Failed, null), (starts, state.Status, state.LastSuccess));
+            Assert.Contains("failed: The run exceeded its time limit of 5 s", await Deployment.HealthOfAsync(replica));
 
-            Assert.Equal(1, starts);
-            Assert.Single(old.Log, line => line.Contains("keeps its result"));
+            await replica.Node.RunJobAsync("import");
+            await cluster.DelayAsync(60);
+            Assert.Equal(2, starts);
 
-            void Add(ElectionBuilder election) => election.AddMigrations<IServiceProvider>(
-                (_, token) => Task.WhenAny(cluster.DelayAsync(++starts == 1 ? 999 : 0, token)), "v1");
+            await cluster.DelayAsync(480);
+            Assert.Equal((3, ""), (starts, await Deployment.HealthOfAsync(replica)));
+
+            void Add(ElectionBuilder election) => election.AddLeaderJob(
+                "import",
+                JobSchedule.Every(TimeSpan.FromMinutes(10)),
+                (_, _) => cluster.DelayAsync(++starts < 3 ? 6 : 1, default),
+                new JobRetry { TimeLimit = TimeSpan.FromSeconds(5) });
         });
+
+    [Fact]
+    public void A_skip_reason_is_truncated_like_an_error() => Deployment.Run(async cluster =>
+    {
+        await cluster.StartAsync(election => election.AddLeaderJob(
+            "import", Daily, (_, _) => Task.FromResult(JobOutcome.Skipped(new string('x', 100_000)))));
+
+        Assert.InRange((await cluster.ReadLedgerAsync())["jobs/import"].Length, 4000, 5000);
+    });
 
     [Theory]
     [InlineData(2, "done", 2)]
@@ -117,4 +188,7 @@ public sealed class RunResultTests
 
             Assert.True(kept.IsCancellationRequested);
         });
+
+    private static void StopHost(IServiceProvider services) =>
+        services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 }

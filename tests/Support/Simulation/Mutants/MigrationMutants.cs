@@ -19,6 +19,8 @@ internal static class MigrationMutants
             In("MigrationContext", "Node.IsPassive", "Node.IsObserver")),
         new("a request joins the run in progress", "the wait after Run again returns too early",
             In("MigrationRequests", "if (Arrived.IsCompleted) return;", "")),
+        new("a canceled step that returns is recorded", "the schema stays half applied",
+            In("MigrationJob", "JobAttempt.OnStepReturned(stopping);", "")),
         new("every run repeats all steps", "a step that is not idempotent is applied twice",
             In("MigrationAttempt", "need.RepeatsAll", "true")),
     ];

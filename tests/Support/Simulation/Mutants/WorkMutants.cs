@@ -22,9 +22,9 @@ internal static class WorkMutants
         InRules("a long cron run is not retried", "a nightly job that fails after a minute waits a day",
             new Edit(
                 Events,
-                "if (!policy.Allows(backoff.Failures))",
-                "if (!policy.Allows(backoff.Failures) || " +
-                "(plan.Schedule.Expression is not null && duration.TotalMinutes > 1))")),
+                "|| !policy.Allows(backoff.Failures))",
+                "|| !policy.Allows(backoff.Failures) || " +
+                "(plan.Schedule.Expression is not null && result.Duration.TotalMinutes > 1))")),
         InRules("a missed occurrence is dropped", "a job that was due without a leader does not run",
             new Edit(Converter, "is { } scheduled ?", "is { } scheduled && scheduled > now.Wall ?")),
         InRules("a resume catches up", "runs that were due during the pause start",
@@ -67,6 +67,8 @@ internal static class WorkMutants
         InHistories("any other request is new", "a stale or restored request runs the job again",
             new Edit(Requests, "commands.Request > requests.Known", "commands.Request != requests.Known"),
             new Edit(Known, "_isRequestLost ? null : _request;", "_request;")),
+        InHistories("a canceled run that returns is done", "a deployment leaves a job half finished",
+            new Edit("Core/Execution/Jobs/JobAttempt.cs", "MayBeUnfinished ? null : outcome", "outcome")),
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "AllKeys => key is not null,", "{ Length: > 0 } => key is not null,")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",

@@ -13,6 +13,9 @@ internal sealed record FailureState
     /// <summary>The attempts that threw or crashed. Unlike the backoff, they outlast a new run.</summary>
     public int FailedRuns { get; init; }
 
+    /// <summary>Whether one of those attempts has returned after its time limit, which leaves no retry.</summary>
+    public bool HasReturnedLate { get; init; }
+
     /// <summary>Before this time, a job that keeps crashing its nodes runs only on request.</summary>
     public DueTime? HeldUntil { get; init; }
 
@@ -22,8 +25,12 @@ internal sealed record FailureState
     /// <summary>Until when a running attempt excuses the missing success, or null if it does not.</summary>
     public DateTimeOffset? FirstAttemptUntil { get; init; }
 
-    public Outcomes ToOutcomes(JobRetry policy) =>
-        new() { Failures = FailedRuns, IsExhausted = !policy.Allows(FailedRuns), Crashes = Backoff.Crashes };
+    public Outcomes ToOutcomes(JobRetry policy) => new()
+    {
+        Failures = FailedRuns,
+        IsExhausted = HasReturnedLate || !policy.Allows(FailedRuns),
+        Crashes = Backoff.Crashes,
+    };
 
     /// <summary>Expects a success from the given time on, unless an earlier one is already missing.</summary>
     public FailureState Expect(DateTimeOffset since) =>
@@ -49,10 +56,11 @@ internal sealed record FailureState
         return this with { FirstAttemptUntil = until ?? Unlimited };
     }
 
-    public FailureState AfterFailure(TimeSpan duration, JobRetry policy) => this with
+    public FailureState AfterFailure(JobResult result, JobRetry policy) => this with
     {
-        Backoff = Backoff.AfterFailure(duration, policy),
+        Backoff = Backoff.AfterFailure(result.Duration, policy),
         FailedRuns = FailedRuns + 1,
+        HasReturnedLate = HasReturnedLate || result.ReturnedLate,
         FirstAttemptUntil = null,
     };
 

@@ -71,7 +71,7 @@ internal static partial class JobRules
 
         plan = result.Outcome switch
         {
-            RunOutcome.Failed => Fail(plan, result.Duration, policy, now),
+            RunOutcome.Failed => Fail(plan, result, policy, now),
             RunOutcome.Stopped => Interrupt(plan, repeatsInterruption, now),
             RunOutcome.Canceled => CloseCurrent(plan, RunState.Canceled),
             _ => CloseCurrent(plan, RunState.Done),
@@ -136,11 +136,11 @@ internal static partial class JobRules
         };
     }
 
-    private static JobPlan Fail(JobPlan plan, TimeSpan duration, JobRetry policy, Moment now)
+    private static JobPlan Fail(JobPlan plan, JobResult result, JobRetry policy, Moment now)
     {
-        plan = plan with { Failures = plan.Failures.AfterFailure(duration, policy) };
+        plan = plan with { Failures = plan.Failures.AfterFailure(result, policy) };
         var backoff = plan.Failures.Backoff;
-        if (!policy.Allows(backoff.Failures))
+        if (result.ReturnedLate || !policy.Allows(backoff.Failures))
             return CloseCurrent(plan, RunState.Failed);
 
         var repeatAt = now.After(policy.GetDelay(backoff.Level));

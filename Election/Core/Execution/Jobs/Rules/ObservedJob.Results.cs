@@ -28,13 +28,27 @@ internal sealed partial record ObservedJob
     /// <summary>Whether the record shows that a request has started, or needs no run.</summary>
     public bool HasServed(long request) => ServedRequest >= request;
 
+    /// <summary>Whether the record shows that a run for a request has started.</summary>
+    public bool HasStarted(long request) => StartedRequest >= request;
+
     /// <summary>Returns the outcome of a requested run or of a later one, or null if there is none yet.</summary>
+    /// <remarks>A job's keys are written independently, so its history may still end with an earlier success.</remarks>
     /// <param name="request">The request's ID.</param>
     /// <param name="earlier">The caller's previous observation. A busy job is never seen between its runs.</param>
     public string? FindOutcome(long request, ObservedJob? earlier)
     {
+        if (!HasStarted(request) && Commands.Cancel?.Covers(RunIds.OfRequest(request)) == true)
+            return PastRun.Canceled;
+
+        // The leader may have served and closed the request between the reads of the record and of the commands.
         if (!HasServed(request))
-            return HasWaitingRequest ? null : PastRun.Canceled;
+            return HasWaitingRequest || IsClosed(request) ? null : PastRun.Canceled;
+
+        if (!HasStarted(request) && Record.Control.IsDisabled)
+            return PastRun.Missed;
+
+        if (Record.State?.SucceededRequest >= request)
+            return PastRun.Done;
 
         var seenStart = earlier?.HasServed(request) == true ? earlier.Record.State?.LastRun : null;
         if (OwnRuns.Any(run => run.HasSucceeded && run.Started == seenStart))
@@ -47,6 +61,9 @@ internal sealed partial record ObservedJob
         if (IsRunning || IsCurrentOpen)
             return null;
 
+        if (Current is { } closed && closed.Id == RunIds.OfRequest(request))
+            return closed.Outcome;
+
         return OwnRuns.LastOrDefault(run => run.Outcome != PastRun.Missed)?.Outcome ?? PastRun.Done;
     }
 
@@ -55,6 +72,9 @@ internal sealed partial record ObservedJob
     {
         if (HasWaitingRequest)
             return null;
+
+        if (Record.IsUnreadable && schedule is not null)
+            return "has a stored state that cannot be read";
 
         if (schedule?.Version is { } version)
             return CanceledVersion.Contains(Record.CanceledVersions, version) ? "was canceled" : null;
@@ -70,4 +90,6 @@ internal sealed partial record ObservedJob
             var last => $"was {last.Outcome}",
         };
     }
+
+    private bool IsClosed(long request) => Commands.Request >= request && !Commands.RequestApplies;
 }

@@ -17,6 +17,7 @@ internal static class PlanConverter
         RetryCrashes = plan.Retries.Crashes,
         Backoff = plan.Failures.Backoff,
         FailedRuns = plan.Failures.FailedRuns,
+        HasReturnedLate = plan.Failures.HasReturnedLate,
         HeldUntil = plan.Failures.HeldUntil?.Wall,
         DueSince = plan.Failures.DueSince,
         FirstAttemptUntil = plan.Failures.FirstAttemptUntil,
@@ -49,6 +50,7 @@ internal static class PlanConverter
             {
                 Backoff = saved.Backoff,
                 FailedRuns = Math.Max(saved.FailedRuns, saved.Failures),
+                HasReturnedLate = saved.HasReturnedLate && saved.FailedRuns > 0,
                 HeldUntil = now.At(saved.HeldUntil, policy.MaxDelay),
                 DueSince = saved.DueSince,
                 FirstAttemptUntil = saved.FirstAttemptUntil,

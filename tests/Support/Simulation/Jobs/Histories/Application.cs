@@ -84,8 +84,11 @@ internal sealed class Application(Cluster cluster, JobRetry retry)
             var run = schedule.IsManual ? Requests.OnStarted(name, context) : null;
             var seconds = schedule.IsManual ? cluster.Random.Pick(0.001, 0.5, 3) : 0.01;
             await clock.PauseAsync(TimeSpan.FromSeconds(seconds), stopping);
-            stopping.ThrowIfCancellationRequested();
-            run?.HasFinished = true;
+            // The jobs of every other node return when they are canceled, as the loop of a background service does.
+            if (process.Index % 2 == 1)
+                stopping.ThrowIfCancellationRequested();
+            var isCanceled = stopping.IsCancellationRequested || context.Leadership.Resigning.IsCancellationRequested;
+            run?.HasFinished = !isCanceled;
             return JobOutcome.Done;
         });
         return new JobDefinition(

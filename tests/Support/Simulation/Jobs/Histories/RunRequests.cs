@@ -62,6 +62,8 @@ internal sealed class RunRequests(Cluster cluster, bool repeatsInterruptedRuns)
         if (state.Status == LeaderJobStatus.Running)
             return () => _recordedStarts.Add((term, state.Job));
         var run = _runs.FindLast(run => run.Term.Term == term && run.Job == state.Job);
+        if (run is { HasFinished: false } && state is { Interrupted: 0, Status: LeaderJobStatus.Waiting })
+            cluster.History.Fail(Checkers.OnlyFinishedRunsAreDone, $"{state.Job} for {run.Key} was canceled");
         return run is { HasFinished: true } ? () => run.IsRecorded |= run.Term.IsTrusted : null;
     }
 

@@ -1,6 +1,7 @@
 using AspireElection.Jobs;
 using AspireElection.Migrations;
 using AspireElection.Tests.Histories;
+using AspireElection.Timing;
 
 namespace AspireElection.Tests.Migrations.Histories;
 
@@ -32,7 +33,16 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
         var startedAt = rollout.Now;
         using var running = rollout.Safety.OnStepStarted(process, change, context.Leadership);
         var duration = rollout.Database.Has(change) ? QueryTime : change.Duration;
-        await Task.Delay(duration, process.Host.Clock, change.IsCancelable ? cancellationToken : default);
+        await process.Host.Clock.PauseAsync(duration, change.IsCancelable ? cancellationToken : default);
+        if (change.IsCancelable && cancellationToken.IsCancellationRequested)
+        {
+            // Some steps return when they are canceled, which must not count as their success.
+            if (change.Step % 2 == 0)
+                return;
+
+            throw new OperationCanceledException(cancellationToken);
+        }
+
         if (change.IsBroken || random.NextBool(rollout.Database.FailureRate))
             throw new InvalidOperationException($"The database rejected {change}.");
 
