@@ -1,72 +1,108 @@
 using System.Globalization;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Testing;
-using AspireElection.Tests.Diagnostics;
+using AspireElection.Stores.InProcess;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>Tests a host that is started with another culture than the default of the process.</summary>
-public sealed class CultureTests
+/// <summary>Tests a host that is started with other cultures than the defaults of the process.</summary>
+public sealed class CultureTests : IAsyncLifetime
 {
-    private readonly CapturingLogger _log = new(LogLevel.Warning);
-    private readonly string _defaultSeparator = NumberFormatInfo.CurrentInfo.NumberDecimalSeparator;
+    private static readonly JobSchedule Once = JobSchedule.Once("v1");
 
-    private IEnumerable<string> Warnings =>
-        _log.Lines.Where(line => line.Contains("DefaultThreadCurrentCulture", StringComparison.Ordinal));
+    private readonly InProcessStore _store = new();
+    private readonly Journal _journal = new();
+
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task Another_culture_is_reported_once_and_jobs_keep_the_default()
+    public async Task All_work_has_the_cultures_of_the_code_that_starts_the_host()
     {
-        string? separator = null;
-        await using var test = new TestElection();
-        var builder = CreateBuilder(decimalSeparator: "'");
-        builder.AddElection("other").UseInProcess().AddLeaderJob("import", JobSchedule.Manual, ImportAsync);
-        builder.AddElection("shop").UseStore(test).AddLeaderJob("import", JobSchedule.Manual, ImportAsync);
-        using var host = builder.Build();
+        await using var replica = new Replica(
+            "one",
+            _store,
+            election => election
+                .AddMigrations<IServiceProvider>((_, _) => RecordAsync(_journal, "migration"))
+                .AddLeaderJob("job", Once, (_, _) => RecordAsync(_journal, "job"))
+                .AddPartitionedJob("tenants", Once, ListAsync, (_, _) => RecordAsync(_journal, "tenant"))
+                .AddHostedService<Service>()
+                .Services.AddSingleton(_journal),
+            options => options.WhileLeading.Add(_ => RecordAsync(_journal, "function")));
+        SetCultures("a", "b");
 
-        await host.StartAsync();
-        await test.LeadAsync(host.GetElection("shop"));
-        await test.RunJobAsync(host.GetElection("shop"), "import");
-        await host.StopAsync();
+        await replica.StartAsync();
 
-        Assert.Single(Warnings);
-        Assert.Equal(_defaultSeparator, separator);
+        foreach (var work in new[] { "migration", "job", "keys", "tenant", "service", "function" })
+            await _journal.UntilAsync($"{work}: a b");
 
-        Task ImportAsync(JobContext context, CancellationToken stopping)
+        async Task<IEnumerable<string>> ListAsync(IServiceProvider services, CancellationToken token)
         {
-            separator = NumberFormatInfo.CurrentInfo.NumberDecimalSeparator;
-            return Task.CompletedTask;
+            await RecordAsync(_journal, "keys");
+            return ["north"];
         }
     }
 
-    [Theory]
-    [InlineData(null, true)]
-    [InlineData("'", false)]
-    public async Task An_equal_culture_or_a_host_without_work_gets_no_warning(string? separator, bool hasWork)
+    [Fact]
+    public async Task A_job_has_the_cultures_of_an_early_wait_and_then_of_the_start_but_not_of_a_request()
     {
-        var builder = CreateBuilder(separator ?? _defaultSeparator);
-        var election = builder.AddElection("shop").UseInProcess();
-        if (hasWork)
-            election.AddLeaderJob("import", JobSchedule.Manual, (_, _) => Task.CompletedTask);
-        using var host = builder.Build();
+        await using var replica = new Replica("one", _store, election =>
+            election.AddLeaderJob("job", Once, (_, _) => RecordAsync(_journal, "job")));
 
-        await host.StartAsync();
-        await host.StopAsync();
+        SetCultures("a", "b");
+        await replica.WaitForAsync("job");
+        SetCultures("c", "d");
+        await replica.StartAsync();
+        SetCultures("e", "f");
+        await replica.Node.RunJobAsync("job");
+        await replica.WaitForAsync("job");
 
-        Assert.Empty(Warnings);
+        Assert.Equal(["job: a b", "job: c d"], _journal.Lines);
     }
 
-    /// <summary>The culture belongs to the execution context, so it ends with the calling test.</summary>
-    private HostApplicationBuilder CreateBuilder(string decimalSeparator)
+    [Fact]
+    public async Task A_candidate_without_a_host_leads_with_the_cultures_of_the_code_that_starts_it()
     {
-        var culture = (CultureInfo)CultureInfo.CurrentCulture.Clone();
-        culture.NumberFormat.NumberDecimalSeparator = decimalSeparator;
-        CultureInfo.CurrentCulture = culture;
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddProvider(_log);
-        return builder;
+        var options = new ElectionOptions { WhileLeading = { _ => RecordAsync(_journal, "function") } };
+        await using var candidate = new Candidate("shop", _store, options);
+        SetCultures("a", "b");
+
+        await candidate.StartAsync();
+
+        await _journal.UntilAsync("function: a b");
+    }
+
+    private static async Task RecordAsync(Journal journal, string work)
+    {
+        await Task.Yield();
+        journal.Write($"{work}: {Mark(CultureInfo.CurrentCulture)} {Mark(CultureInfo.CurrentUICulture)}");
+
+        static string Mark(CultureInfo culture) => culture.NumberFormat.CurrencySymbol;
+    }
+
+    /// <summary>The cultures belong to the execution context, so they end with the calling test.</summary>
+    private static void SetCultures(string mark, string uiMark)
+    {
+        CultureInfo.CurrentCulture = Create(mark);
+        CultureInfo.CurrentUICulture = Create(uiMark);
+
+        static CultureInfo Create(string mark)
+        {
+            var culture = (CultureInfo)CultureInfo.CurrentCulture.Clone();
+            culture.NumberFormat.CurrencySymbol = mark;
+            return culture;
+        }
+    }
+
+    private sealed class Service(Journal journal) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await RecordAsync(journal, "service");
+            await Task.Delay(Timeout.Infinite, stoppingToken);
+        }
     }
 }
