@@ -91,7 +91,7 @@ public sealed class OptionsConfigurationTests
     [InlineData("Jobs:claenup:Enabled=false", "Jobs:claenup", "Did you mean 'cleanup'?")]
     [InlineData(
         "Jobs:cleanup:Login:Password=secret", "Jobs:cleanup:Login",
-        "Known here: Enabled, Schedule, TimeZone, StartWithin, GracePeriod.")]
+        "Known here: Enabled, Schedule, TimeZone, MatchBothDays, StartWithin, GracePeriod.")]
     [InlineData(
         "Jobs:cleanup:Schedule:0=0 2 * * *",
         "Jobs:cleanup:Schedule:0",

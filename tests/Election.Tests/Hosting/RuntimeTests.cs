@@ -20,7 +20,7 @@ public sealed class RuntimeTests : SimulatedHostTests
         var host = builder.Build();
         await using var disposal = (IAsyncDisposable)host;
 
-        Assert.Same(ElectionRuntime.Default, host.GetElection("shop").Context.Runtime);
+        Assert.Same(ElectionRuntime.Default.Clock, host.GetElection("shop").Context.Clock);
     }
 
     [Fact]

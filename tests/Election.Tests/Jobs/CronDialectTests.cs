@@ -1,6 +1,5 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
-using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Tests.Jobs;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Collections.ObjectModel;
+using System.Diagnostics.CodeAnalysis;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
@@ -11,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Tests.Jobs;
 
 /// <summary>Tests which job classes fail the start, because they would not behave as they are written.</summary>
+[SuppressMessage("Performance", "CA1822", Justification = "The members are instance members, as in an application.")]
 public sealed class JobClassValidationTests
 {
     private static readonly Task<JobOutcome> Done = Task.FromResult(JobOutcome.Done);

@@ -43,7 +43,7 @@ public sealed class JobFunctionTests : IAsyncLifetime
 
         await replica.StartAsync();
 
-        await replica.UntilLoggedAsync(Failure);
+        await replica.UntilLoggedAsync(kind == "while leading" ? "the leader's work failed" : Failure);
     }
 
     [Theory]

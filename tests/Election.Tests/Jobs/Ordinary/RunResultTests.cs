@@ -85,11 +85,11 @@ public sealed class RunResultTests
             .AddMigrations<IServiceScopeFactory>((_, _) => Task.FromResult(++earlierStarts), "v1")
             .AddMigrations<IServiceProvider>(MigrateAsync, "v1");
 
-        Task MigrateAsync(IServiceProvider services, CancellationToken token)
+        async Task MigrateAsync(IServiceProvider services, CancellationToken token)
         {
             if (++starts == 1 && stopsHost)
                 StopHost(services);
-            return Task.WhenAny(cluster.DelayAsync(starts == 1 ? 999 : 0, token));
+            await Task.WhenAny(cluster.DelayAsync(starts == 1 ? 999 : 0, token));
         }
     });
 
