@@ -92,6 +92,55 @@ public abstract partial class StoreConformance<TStore>
         }
     }
 
+    [Fact]
+    public async Task A_deletion_removes_only_its_key_and_is_refused_for_a_former_leader()
+    {
+        var (one, two) = await OpenTwoStoresAsync();
+        var former = (await Acquire(one, CreateCandidacy("node-1"))).Term;
+        await DeleteKey(one, former);
+        await WriteKey(one, former, "100");
+        await Write(one, former, "key/other", "kept");
+
+        await DeleteKey(one, former);
+        Assert.Equal([new("key/other", "kept")], await Read(two, "key"));
+
+        await WriteKey(one, former, "200");
+        await Release(one, former);
+        await Acquire(two, CreateCandidacy("node-2"));
+        await Read(two, "key");
+        await Assert.ThrowsAsync<StaleTermException>(() => DeleteKey(one, former));
+        Assert.Equal("200", (await Read(two, "key"))["key"]);
+    }
+
+    [Fact]
+    public async Task Overlapping_writes_and_deletions_of_one_key_take_effect_in_call_order()
+    {
+        var store = await OpenStoreAsync();
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        await DeleteKey(store, term);
+        for (var round = 0; round < 5; round++)
+        {
+            await Task.WhenAll(WriteKey(store, term, "first"), WriteKey(store, term, "second"), DeleteKey(store, term));
+            Assert.Empty(await Read(store, "key"));
+
+            await Task.WhenAll(DeleteKey(store, term), WriteKey(store, term, "last"));
+            Assert.Equal([new("key", "last")], await Read(store, "key"));
+            await DeleteKey(store, term);
+        }
+    }
+
+    private static async Task DeleteKey(IElectionStore store, Term term)
+    {
+        try
+        {
+            await store.DeleteAsync(term, "key", default).AsTask().WaitAsync(WaitTimeout);
+        }
+        catch (NotSupportedException)
+        {
+            Assert.Skip($"Implement {nameof(ILedger.DeleteAsync)} to test deletions.");
+        }
+    }
+
     private static Task WriteKey(IElectionStore store, Term term, string value) =>
         store.WriteAsync(term, "key", value, default).AsTask().WaitAsync(WaitTimeout);
 

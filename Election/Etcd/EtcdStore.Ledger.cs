@@ -33,6 +33,24 @@ public sealed partial class EtcdStore
     }
 
     /// <inheritdoc/>
+    public async ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        var target = EtcdKeys.Ledger(term.Election) + key;
+        await _writes.RunAsync(target, DeleteInTurnAsync, cancellationToken);
+
+        // Each deletion changes the fence key, so concurrent ones would only conflict with each other.
+        async ValueTask DeleteInTurnAsync() => await _writes.RunAsync(
+            async () =>
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                await WriteAsync(term, target, _ => null, isIdempotent: true, cancellationToken);
+                return true;
+            },
+            EtcdKeys.Fence(term.Election));
+    }
+
+    /// <inheritdoc/>
     public async ValueTask AppendAsync(
         Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
@@ -57,10 +75,10 @@ public sealed partial class EtcdStore
 
     /// <summary>
     /// Writes a ledger value that is computed from the key's current value, unless a newer term has fenced this term
-    /// off.
+    /// off. A null value deletes the key.
     /// </summary>
     private async ValueTask WriteAsync(
-        Term term, string target, Func<string?, string> value, bool isIdempotent, CancellationToken cancellationToken)
+        Term term, string target, Func<string?, string?> value, bool isIdempotent, CancellationToken cancellationToken)
     {
         var fenceKey = EtcdKeys.Fence(term.Election);
         var ownFence = new Fence(term.Token, term.Candidate).ToString();
@@ -75,13 +93,15 @@ public sealed partial class EtcdStore
             var refused = Fence.Parse(fence.Value) is { } held && held.Rejects(term) ? held : (Fence?)null;
             if (refused is { } newer && !(isNote && newer.Follows(term)))
                 throw new StaleTermException(term);
+            var next = value(previous.Value);
             var write = new Txn()
                 .IfModified(fenceKey, fence.Modified)
                 // A write that hung on one etcd member and was retried on another can still arrive after later writes.
                 .IfModified(target, previous.Modified)
-                .Then(Txn.Put(target, value(previous.Value)))
+                .Then(next is null ? Txn.Delete(target) : Txn.Put(target, next))
                 .Else(Txn.Get(fenceKey), Txn.Get(target));
-            if (refused is null && fence.Value != ownFence)
+            // A deleted key has no revision, so only a change of the fence refuses a hung write that would create it.
+            if (refused is null && (fence.Value != ownFence || next is null))
                 write.Then(Txn.Put(fenceKey, ownFence));
             response = await _client.ExecuteAsync(write, cancellationToken, isIdempotent: isIdempotent);
             if (response.Content.Succeeded)

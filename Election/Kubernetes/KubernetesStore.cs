@@ -72,7 +72,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         _api = new LeaseApi(client, space, clock);
         _permissions = new Permissions(client, space, clock);
         _fence = new FirstReadFence(term => GetLeases(term.Election).Ledger
-            .WriteAsync(term, static _ => { }, isIdempotent: true, CancellationToken.None).AsTask());
+            .WriteAsync(term, static _ => { }, isIdempotent: true, written: null, CancellationToken.None).AsTask());
         _observations = new Observations(Kind, observed => GetLeases(observed.Election).Leader.Watch(observed));
     }
 
@@ -161,7 +161,16 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         return GetLeases(term.Election).Ledger.WriteAsync(
-            term, d => d.Values[key] = value, isIdempotent: true, cancellationToken);
+            term, d => d.Values[key] = value, isIdempotent: true, new(key), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(term);
+        return GetLeases(term.Election).Ledger.WriteAsync(
+            term, d => d.Values.Remove(key), isIdempotent: true, written: null, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -171,7 +180,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         return GetLeases(term.Election).Ledger.WriteAsync(
-            term, d => d.Append(log, entry, keep), isIdempotent: false, cancellationToken);
+            term, d => d.Append(log, entry, keep), isIdempotent: false, new(log, IsLog: true), cancellationToken);
     }
 
     /// <inheritdoc/>

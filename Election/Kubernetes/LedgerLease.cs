@@ -46,8 +46,17 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     public async ValueTask<LedgerDocument> ReadAsync(CancellationToken cancellationToken) =>
         Parse(await ReadLeaseAsync(cancellationToken))?.Document ?? new([], []);
 
+    /// <param name="term">The writer.</param>
+    /// <param name="change">Changes the ledger in place.</param>
+    /// <param name="isIdempotent">Whether the request may be repeated after its response was lost.</param>
+    /// <param name="written">The value or log that the change may enlarge, or null.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
     public async ValueTask WriteAsync(
-        Term term, Action<LedgerDocument> change, bool isIdempotent, CancellationToken cancellationToken)
+        Term term,
+        Action<LedgerDocument> change,
+        bool isIdempotent,
+        LedgerName? written,
+        CancellationToken cancellationToken)
     {
         // Writes from this process are serialized, because they would only conflict with each other.
         await _writeLock.WaitAsync(cancellationToken);
@@ -65,9 +74,13 @@ internal sealed class LedgerLease(LeaseApi api, string election)
                 {
                     Writes = (previous?.Writes ?? 0) + 1,
                 };
-                if (await ReplaceAsync(lease, next, isIdempotent, cancellationToken) is { } written)
+                var text = Compress(next);
+                if (written is { } name && BreaksQuota(name, lease, next, text.Length))
+                    throw LedgerQuota.CreateException(election, text.Length, MaxCompressedLength);
+
+                if (await ReplaceAsync(lease, text, isIdempotent, cancellationToken) is { } replaced)
                 {
-                    _latest = written;
+                    _latest = replaced;
                     return;
                 }
 
@@ -90,10 +103,19 @@ internal sealed class LedgerLease(LeaseApi api, string election)
             "check what else writes to it");
     }
 
-    private ValueTask<V1Lease?> ReplaceAsync(
-        V1Lease? previous, LedgerText ledger, bool isIdempotent, CancellationToken cancellationToken)
+    private bool BreaksQuota(LedgerName written, V1Lease? previous, LedgerText next, int size)
     {
-        var annotations = new Dictionary<string, string> { [Annotation] = Compress(ledger) };
+        var isInReserve = LedgerQuota.ReachesReserve(size, MaxCompressedLength);
+        if (!isInReserve || !LedgerQuota.Applies(election, written) || !LedgerQuota.ExceedsGuarantee(next.Document))
+            return false;
+
+        return size > Compress(next with { Document = Parse(previous)?.Document ?? new([], []) }).Length;
+    }
+
+    private ValueTask<V1Lease?> ReplaceAsync(
+        V1Lease? previous, string text, bool isIdempotent, CancellationToken cancellationToken)
+    {
+        var annotations = new Dictionary<string, string> { [Annotation] = text };
         return previous is null
             ? api.CreateAsync(
                 _name, annotations, new V1LeaseSpec(), RequestTimeout.Max, cancellationToken, isIdempotent)

@@ -24,17 +24,27 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
 
     // The fence table also has a row "election/key" for each key, with the stamp of its last write. No election has a
     // slash in its name.
-    private const string Write = Fence + """
+    private const string Stamp = Fence + """
         , stamped AS (
             INSERT INTO election_ledger_fence AS s (election, token, node_id, incarnation)
-            SELECT $1 || '/' || $5, $7, $8, '' FROM fence
+            SELECT $1 || '/' || $5, $6, $7, '' FROM fence
             ON CONFLICT (election) DO UPDATE SET token = excluded.token, node_id = excluded.node_id
                 WHERE s.node_id <> excluded.node_id OR s.token <= excluded.token
-            RETURNING 1),
-        written AS (
-            INSERT INTO election_ledger (election, key, value, token) SELECT $1, $5, $6, $2 FROM stamped
+            RETURNING 1)
+        """;
+
+    private const string Write = Stamp + """
+        , written AS (
+            INSERT INTO election_ledger (election, key, value, token) SELECT $1, $5, $8, $2 FROM stamped
             ON CONFLICT (election, key) DO UPDATE SET value = excluded.value, token = excluded.token)
         """ + CommitDurably;
+
+    // An earlier write may commit while this statement waits for the stamp's row, and only a later statement sees its
+    // value. The stamp, which is locked by then, shows whether the deletion is neither stale nor overtaken.
+    private const string Delete = """
+        DELETE FROM election_ledger WHERE election = $1 AND key = $2 AND EXISTS (
+            SELECT FROM election_ledger_fence WHERE election = $1 || '/' || $2 AND token = $3 AND node_id = $4)
+        """;
 
     private const string Append = Fence + """
         , written AS (
@@ -76,7 +86,21 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
         var stamp = WriteStamp.Next(term);
         return RunFencedAsync(
             term,
-            () => [Sql.ForTerm(term, Write, Escape(key), Escape(value), stamp.Sequence, stamp.Writer)],
+            () => [Sql.ForTerm(term, Write, Escape(key), stamp.Sequence, stamp.Writer, Escape(value))],
+            cancellationToken);
+    }
+
+    public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
+    {
+        var stamp = WriteStamp.Next(term);
+        key = Escape(key);
+        return RunFencedAsync(
+            term,
+            () =>
+            [
+                Sql.ForTerm(term, Stamp + CommitDurably, key, stamp.Sequence, stamp.Writer),
+                Sql.Command(Delete, term.Election, key, stamp.Sequence, stamp.Writer),
+            ],
             cancellationToken);
     }
 

@@ -30,9 +30,9 @@ internal sealed partial class Group
         {
             if (_held != (term.Token, term.Candidate) || !_raft.IsLeader)
                 response.TrySetResult(IsStale(term) ? LedgerResponse.Stale : LedgerResponse.Redirect(RemoteLeader));
-            else if (!_state.Fits(command, 0))
+            else if (!_state.Fits(term.Election, command, 0))
                 response.TrySetResult(LedgerResponse.Full);
-            else if (!_state.Fits(command, _log.SizeAfter(_appliedIndex)))
+            else if (!_state.Fits(term.Election, command, _log.SizeAfter(_appliedIndex)))
                 response.TrySetResult(LedgerResponse.Refused(Refusal.Busy));
             else
                 TrackProposal(_raft.Propose(Now, term.Token, command.ToBytes()), term.Token, response);

@@ -58,6 +58,17 @@ public sealed partial class QuorumStore
     }
 
     /// <inheritdoc/>
+    public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(term);
+        return new(_writes.RunAsync(
+            $"{term.Election}/{key}",
+            () => WriteAsync(term, LedgerCommand.Delete(key), cancellationToken),
+            cancellationToken));
+    }
+
+    /// <inheritdoc/>
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -121,7 +132,7 @@ public sealed partial class QuorumStore
                     LedgerOutcome.Stale when createStaleError is not null => throw createStaleError(),
                     LedgerOutcome.Full => throw new StoreUnavailableException(
                         $"quorum: the ledger of election '{election}' is full ({ElectionState.MaxLedgerSize} " +
-                        "characters); store less data")
+                        $"characters). {LedgerQuota.Advice}")
                     {
                         IsLedgerFull = true,
                     },

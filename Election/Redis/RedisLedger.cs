@@ -18,16 +18,11 @@ internal sealed class RedisLedger(RedisCalls calls)
             .ToDictionary(StringComparer.Ordinal);
     }
 
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
-    {
-        var stamp = WriteStamp.Next(term);
-        return WriteAsync(
-            RedisScript.Write,
-            term,
-            [RedisKeys.Ledger(term.Election), RedisKeys.Stamps(term.Election)],
-            [key, value, stamp.Writer, stamp.Sequence],
-            cancellationToken);
-    }
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
+        ChangeAsync(term, key, [value], cancellationToken);
+
+    public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken) =>
+        ChangeAsync(term, key, [], cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
@@ -42,6 +37,18 @@ internal sealed class RedisLedger(RedisCalls calls)
         var entries =
             await calls.ExecuteAsync(db => db.ListRangeAsync(RedisKeys.Log(election, log)), cancellationToken);
         return [.. entries.Select(e => (string)e!)];
+    }
+
+    /// <summary>Without a value, the script deletes the key.</summary>
+    private ValueTask ChangeAsync(Term term, string key, RedisValue[] value, CancellationToken cancellationToken)
+    {
+        var stamp = WriteStamp.Next(term);
+        return WriteAsync(
+            RedisScript.Write,
+            term,
+            [RedisKeys.Ledger(term.Election), RedisKeys.Stamps(term.Election)],
+            [key, stamp.Writer, stamp.Sequence, .. value],
+            cancellationToken);
     }
 
     private async ValueTask WriteAsync(

@@ -272,6 +272,13 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
     }
 
     /// <inheritdoc/>
+    public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        return _ledger.DeleteAsync(term, key, cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();

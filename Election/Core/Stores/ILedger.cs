@@ -28,7 +28,8 @@ namespace AspireElection;
 /// <item>
 /// The ledger is meant for small values. The quorum store allows 1,024 characters per name, 262,144 per value and
 /// 1,048,576 per election. etcd allows 1.5 MB per request, and one request holds a whole log. Kubernetes allows 256 KiB
-/// per election after compression. The SQL and Azure Blob stores allow 2 MiB of escaped JSON per election.
+/// per election after compression. The SQL and Azure Blob stores allow 2 MiB of escaped JSON per election. The
+/// last quarter of a limit per election is reserved for job states.
 /// </item>
 /// </list>
 /// A canceled call throws <see cref="OperationCanceledException"/>, but a canceled write may still have been applied.
@@ -59,6 +60,20 @@ public interface ILedger
     /// </exception>
     /// <exception cref="ArgumentException">The key or value is too long for the store.</exception>
     ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken);
+
+    /// <summary>Removes a value if it exists. The call is fenced and ordered like a write to its key.</summary>
+    /// <param name="term">The caller's term.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="StaleTermException">
+    /// A newer term, or another holder of the same fencing token, has fenced this term off. Nothing was removed.
+    /// </exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unreachable or refused the request. The value may have been removed.
+    /// </exception>
+    /// <exception cref="NotSupportedException">A custom store does not implement this method.</exception>
+    ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken) =>
+        throw new NotSupportedException($"{GetType()} does not implement {nameof(ILedger)}.{nameof(DeleteAsync)}.");
 
     /// <summary>
     /// Appends an entry to a log, fenced by the writer's term, and keeps the newest <paramref name="keep"/> entries.

@@ -68,8 +68,20 @@ internal sealed class ElectionState
     /// Whether the command fits in the ledger after all pending writes are applied. A ledger that exceeded the maximum
     /// record size would permanently stop every peer.
     /// </summary>
-    public bool Fits(LedgerCommand command, long pendingSize) =>
-        _size + pendingSize + command.Key.Length + command.Text.Length <= MaxLedgerSize;
+    public bool Fits(string election, LedgerCommand command, long pendingSize)
+    {
+        var growth = MeasureGrowth(command);
+        var size = _size + pendingSize + growth;
+        if (size > MaxLedgerSize)
+            return false;
+
+        var entersReserve = growth > 0 && LedgerQuota.ReachesReserve(size, MaxLedgerSize);
+        if (!entersReserve || !LedgerQuota.Applies(election, new(command.Key, IsLog: command.Keep is not null)))
+            return true;
+
+        var document = new LedgerDocument(new(_values), _logs.ToDictionary(log => log.Key, log => log.Value.ToList()));
+        return !LedgerQuota.ExceedsGuarantee(document, pendingSize + growth);
+    }
 
     public IReadOnlyDictionary<string, string> Values(string prefix) => _values
         .Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal))
@@ -97,10 +109,25 @@ internal sealed class ElectionState
         return state;
     }
 
+    /// <summary>Returns by how many characters a command changes the size of the ledger.</summary>
+    private long MeasureGrowth(LedgerCommand command)
+    {
+        var added = command.IsDeletion ? 0 : command.Key.Length + command.Text.Length;
+        if (command.Keep is not { } keep)
+            return added - (_values.TryGetValue(command.Key, out var value) ? command.Key.Length + value.Length : 0);
+
+        if (!_logs.TryGetValue(command.Key, out var log))
+            return added;
+
+        return command.Text.Length - log.Take(log.Count + 1 - keep).Sum(entry => (long)entry.Length);
+    }
+
     private void Apply(LedgerCommand command)
     {
         if (command.Keep is { } keep)
             Append(command.Key, command.Text, keep);
+        else if (command.IsDeletion)
+            Remove(command.Key);
         else
             Set(command.Key, command.Text);
     }
@@ -109,6 +136,12 @@ internal sealed class ElectionState
     {
         _size += _values.TryGetValue(key, out var before) ? value.Length - before.Length : key.Length + value.Length;
         _values[key] = value;
+    }
+
+    private void Remove(string key)
+    {
+        if (_values.Remove(key, out var value))
+            _size -= key.Length + value.Length;
     }
 
     private void Append(string name, string entry, int keep)

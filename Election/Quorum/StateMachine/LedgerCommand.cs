@@ -2,16 +2,30 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.StateMachine;
 
-/// <summary>A ledger write or append that the leader proposes. Its term is that of its Raft log entry.</summary>
+/// <summary>A ledger write, append or deletion that the leader proposes. Its term is that of its Raft log entry.</summary>
 /// <param name="Key">The key of the value, or the name of the ledger log.</param>
 /// <param name="Text">The value to write, or the entry to append.</param>
 /// <param name="Keep">For an append, how many entries to retain; null for a write.</param>
 internal sealed record LedgerCommand(string Key, string Text, int? Keep)
 {
+    private const int WriteMarker = -1;
+
+    /// <summary>Earlier releases take any negative number for a write, and so store an empty value.</summary>
+    private const int DeletionMarker = -2;
+
+    public bool IsDeletion { get; init; }
+
+    public static LedgerCommand Delete(string key) => new(key, string.Empty, null) { IsDeletion = true };
+
     public static LedgerCommand? Parse(byte[] bytes) => Bytes.TryRead(bytes, Read);
 
-    public static LedgerCommand Read(BinaryReader reader) =>
-        new(reader.ReadString(), reader.ReadString(), reader.ReadInt32() is >= 0 and var keep ? keep : null);
+    public static LedgerCommand Read(BinaryReader reader)
+    {
+        var key = reader.ReadString();
+        var text = reader.ReadString();
+        var keep = reader.ReadInt32();
+        return new(key, text, keep >= 0 ? keep : null) { IsDeletion = keep == DeletionMarker };
+    }
 
     public byte[] ToBytes() => Bytes.Write(Write);
 
@@ -19,6 +33,6 @@ internal sealed record LedgerCommand(string Key, string Text, int? Keep)
     {
         writer.Write(Key);
         writer.Write(Text);
-        writer.Write(Keep ?? -1);
+        writer.Write(Keep ?? (IsDeletion ? DeletionMarker : WriteMarker));
     }
 }

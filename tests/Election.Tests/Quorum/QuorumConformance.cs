@@ -1,5 +1,6 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Quorum;
+using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Quorum;
 
@@ -34,6 +35,15 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
         await base.DisposeAsync();
         await _peers.DisposeAsync();
         _granting.Dispose();
+    }
+
+    [Fact]
+    public async Task The_applications_values_leave_room_for_job_states()
+    {
+        var store = await OpenStoreAsync();
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+
+        await FullLedger.AssertJobStatesStillFitAsync<StoreUnavailableException>(store, grant.Term);
     }
 
     protected override Task<QuorumStore> CreateStoreAsync() =>

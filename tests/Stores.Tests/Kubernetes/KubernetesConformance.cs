@@ -1,6 +1,7 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Kubernetes;
 using AspireElection.Tests.Servers;
+using AspireElection.Tests.Simulation;
 using k8s;
 
 namespace AspireElection.Tests.Kubernetes;
@@ -18,6 +19,15 @@ public sealed class KubernetesConformance(KubernetesServer server)
     protected override Func<Task>? Wipe => WipeAsync;
 
     public override async ValueTask InitializeAsync() => _namespace = await server.NewNamespaceAsync();
+
+    [Fact]
+    public async Task The_applications_values_leave_room_for_job_states()
+    {
+        var store = await OpenStoreAsync();
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+
+        await FullLedger.AssertJobStatesStillFitAsync<ArgumentException>(store, grant.Term);
+    }
 
     protected override Task<KubernetesStore> CreateStoreAsync() => Task.FromResult(server.Store(_namespace));
 

@@ -116,6 +116,15 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     }
 
     /// <inheritdoc/>
+    public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(term);
+        cancellationToken.ThrowIfCancellationRequested();
+        GetElection(term.Election).Ledger.Write(term, d => d.Values.Remove(key));
+        return ValueTask.CompletedTask;
+    }
+
+    /// <inheritdoc/>
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(term);

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -53,4 +54,23 @@ internal sealed record LedgerContent(
         {
             Separate = isSeparate ? [.. (Separate ?? []).Union([key])] : Separate?.Except([key]).ToList(),
         };
+
+    public LedgerContent Without(Term term, string key) =>
+        With(term, ledger => ledger.Values.Remove(key)) with { Separate = Separate?.Except([key]).ToList() };
+
+    /// <summary>Returns this content, unless the write that has produced it breaks <see cref="LedgerQuota"/>.</summary>
+    /// <exception cref="ArgumentException">The write is refused.</exception>
+    public LedgerContent WithinQuota(string election, LedgerName written, LedgerContent before)
+    {
+        if (!LedgerQuota.Applies(election, written) || !LedgerQuota.ExceedsGuarantee(new(Values, Logs)))
+            return this;
+
+        // A new term's name is no growth of the application's values.
+        var size = Measure();
+        var isRefused = LedgerQuota.ReachesReserve(size, RecordFormat.MaxLength) &&
+            size > (this with { Values = before.Values, Logs = before.Logs }).Measure();
+        return isRefused ? throw LedgerQuota.CreateException(election, size, RecordFormat.MaxLength) : this;
+    }
+
+    private int Measure() => JsonSerializer.SerializeToUtf8Bytes(this, RecordJson.Default.LedgerContent).Length;
 }
