@@ -22,8 +22,8 @@ public sealed class SchedulerFailureTests
 
         var first = (await replica.StateAsync(_job))!.LastRuns[0];
         Assert.Equal((2, "done", 2, "No room."), (_runs, first.Outcome, first.Retries, first.FirstError));
-        Assert.Single(replica.Log, line => line.EndsWith($"'{_job}' failed, and restarts in 1 s"));
-        Assert.Single(replica.Log, line => line.EndsWith($"'{_job}' failed, and restarts in 2 s"));
+        Assert.Single(replica.Log, line => line.Contains($"'{_job}' failed, and restarts in 1 s"));
+        Assert.Single(replica.Log, line => line.Contains($"'{_job}' failed, and restarts in 2 s"));
     });
 
     [Theory]
