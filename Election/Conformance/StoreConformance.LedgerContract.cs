@@ -99,7 +99,7 @@ public abstract partial class StoreConformance<TStore>
         var former = (await Acquire(one, CreateCandidacy("node-1"))).Term;
         await DeleteKey(one, former);
         await WriteKey(one, former, "100");
-        await Write(one, former, "key/other", "kept");
+        await one.WriteAsync(former, "key/other", "kept", default).AsTask().WaitAsync(WaitTimeout);
 
         await DeleteKey(one, former);
         Assert.Equal([new("key/other", "kept")], await Read(two, "key"));
