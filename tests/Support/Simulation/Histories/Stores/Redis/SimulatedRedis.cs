@@ -58,12 +58,11 @@ internal sealed class SimulatedRedis : Server
         {
             History.OnReleased(ParseInteger(arguments[2]));
         }
-        else if (script == RedisScript.Write && result is 1L)
+        else if (script == RedisScript.Write && result is 1L && arguments is [_, _, var key, _, _, var value])
         {
-            History.OnLedgerWrite(
-                new Term(History.Election, LeaseState.ParseCandidateId(arguments[1]), ParseInteger(arguments[0])),
-                arguments[2],
-                arguments[3]);
+            var candidate = LeaseState.ParseCandidateId(arguments[1]);
+            var term = new Term(History.Election, candidate, ParseInteger(arguments[0]));
+            History.OnLedgerWrite(term, key, value);
         }
 
         return result;
