@@ -24,8 +24,9 @@ public sealed class MoveTests
     });
 
     [Fact]
-    public void A_crash_moves_only_the_partitions_of_that_node() => RunSettled((cluster, nodes) =>
+    public void A_crash_moves_only_the_partitions_of_that_node() => Seeds.RunWithCrashes(WithRandomCount, cluster =>
     {
+        var nodes = StartSettled(cluster);
         var process = cluster.Random.NextBool(0.5) ? cluster.Planner! : cluster.Available[cluster.Random.Next(nodes)];
         cluster.Kill(process.Index);
         RequireMoves(cluster, cluster.Ownership.CountOf(process));
@@ -71,18 +72,20 @@ public sealed class MoveTests
         });
 
     private static void RunSettled(Action<Cluster, int> scenario, Func<ulong, TimeSpan?>? settling = null) => Seeds.Run(
-        setup => setup with
-        {
-            Partitions = new SeededRandom(setup.Seed).Next(5, 20),
-            SettlingTime = settling?.Invoke(setup.Seed),
-        },
-        cluster =>
-        {
-            var nodes = cluster.Random.Next(2, 6);
-            cluster.StartSettled(nodes);
-            cluster.Run(cluster.Random.NextDouble());
-            scenario(cluster, nodes);
-        });
+        setup => WithRandomCount(setup) with { SettlingTime = settling?.Invoke(setup.Seed) },
+        cluster => scenario(cluster, StartSettled(cluster)));
+
+    private static ClusterSetup WithRandomCount(ClusterSetup setup) =>
+        setup with { Partitions = new SeededRandom(setup.Seed).Next(5, 20) };
+
+    /// <summary>Returns the number of nodes.</summary>
+    private static int StartSettled(Cluster cluster)
+    {
+        var nodes = cluster.Random.Next(2, 6);
+        cluster.StartSettled(nodes);
+        cluster.Run(cluster.Random.NextDouble());
+        return nodes;
+    }
 
     private static void RequireMoves(Cluster cluster, int fewest)
     {

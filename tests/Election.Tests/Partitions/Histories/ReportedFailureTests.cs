@@ -68,7 +68,7 @@ public sealed class ReportedFailureTests
 
     /// <summary>Wolverine: the last node takes everything and falls over.</summary>
     [Fact]
-    public void The_last_node_keeps_to_its_maximum_and_reports_what_is_left_over() => Seeds.Run(
+    public void The_last_node_keeps_to_its_maximum_and_reports_what_is_left_over() => Seeds.RunWithCrashes(
         setup => setup with { Partitions = 6, MaxPerNode = 3 },
         cluster =>
         {

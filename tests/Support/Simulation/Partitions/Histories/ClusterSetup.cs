@@ -33,6 +33,9 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
     /// <summary>Whether the wall clocks of the nodes always agree. Otherwise the seed decides.</summary>
     public bool SynchronizesClocks { get; init; }
 
+    /// <inheritdoc cref="Plan.FailsOverOnDisconnect"/>
+    public bool FailsOverOnDisconnect { get; init; }
+
     /// <summary>If set, each process also has the jobs and services of a <see cref="Application"/>.</summary>
     public JobRetry? JobRetry { get; init; }
 
@@ -67,6 +70,7 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
             FaultsEndAt: 0)
         {
             PollPeriod = leaseDuration / random.Pick(10, 25),
+            FailsOverOnDisconnect = FailsOverOnDisconnect,
             HasServerTime = random.NextBool(0.5),
         };
     }

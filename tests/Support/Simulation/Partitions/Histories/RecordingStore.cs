@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
+using AspireElection.Stores.Postgres;
 using AspireElection.Tests.Histories;
 
 namespace AspireElection.Tests.Partitions.Histories;
@@ -12,6 +13,9 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
 
     private readonly Dictionary<string, string?> _reports = [];
     private readonly HashSet<string> _planElections = [];
+
+    // Partitions depend on what this class declares for all stores of its kind, which includes the simulated one.
+    static RecordingStore() => RuntimeHelpers.RunClassConstructor(typeof(PostgresStore).TypeHandle);
 
     public string Kind => store.Kind;
 

@@ -21,6 +21,18 @@ internal static class Seeds
     public static void Run(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
         Run(2, configure, scenario);
 
+    /// <summary>
+    /// Runs a scenario with crashes on every store, and on PostgreSQL also with failover on disconnect. Only in some
+    /// seeds do the successors inherit the partitions before the planner knows of the crash.
+    /// </summary>
+    public static void RunWithCrashes(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) => Run(
+        9,
+        setup => configure(setup) with
+        {
+            FailsOverOnDisconnect = setup.Store == StoreKind.Session && setup.Seed % 2 == 0,
+        },
+        scenario);
+
     public static void Run(ulong count, Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
         Run(count, seed =>
         {
