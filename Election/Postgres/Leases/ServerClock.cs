@@ -20,7 +20,7 @@ internal sealed class ServerClock(TimeProvider clock)
         get
         {
             lock (_gate)
-                return _offset + ToMicroseconds(clock.GetTimestamp()) ?? long.MaxValue;
+                return (_offset + ToMicroseconds(clock.GetTimestamp())) ?? long.MaxValue;
         }
     }
 
