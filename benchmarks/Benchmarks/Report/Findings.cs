@@ -42,7 +42,7 @@ internal sealed record Findings(
         {
             0 => "Not measured.",
             1 => $"Measured on commit {commits[0]}.",
-            _ => $"Measured on commits {string.Join(" and ", commits)}.",
+            _ => $"Measured on commits {string.Join(", ", commits[..^1])} and {commits[^1]}.",
         };
     }
 
