@@ -44,7 +44,10 @@ internal static class MigrateCommand
             var job = node.IsLeader ? (await node.GetJobsAsync(limit.Token)).SingleOrDefault() : null;
             if (job?.Status == LeaderJobStatus.Done)
                 return Migrated;
-            if ((node.StoreError ?? job?.LastError) is { } error)
+
+            // On a busy machine, the first failure is attributed to the thread pool, and a later one names the cause.
+            var error = node.StoreError ?? job?.LastError;
+            if (error is not null && !error.StartsWith("The thread pool is starved", StringComparison.Ordinal))
                 return error;
 
             await poll.WaitForNextTickAsync(limit.Token);

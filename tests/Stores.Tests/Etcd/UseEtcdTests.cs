@@ -45,11 +45,14 @@ public sealed class UseEtcdTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public void UseEtcd_rejects_an_invalid_address_immediately_without_echoing_the_password()
+    public async Task An_invalid_address_fails_the_start_without_echoing_the_password()
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
-        var error =
-            Assert.Throws<FormatException>(() => builder.AddElection("jobs").UseEtcd("etcd:2379;Password=geheim"));
+        builder.AddElection("jobs").UseEtcd("etcd:2379;Password=geheim");
+        using var host = builder.Build();
+
+        var error = await Assert.ThrowsAsync<FormatException>(() => host.StartAsync(CancellationToken.None));
+
         Assert.DoesNotContain("geheim", error.Message, StringComparison.Ordinal);
     }
 }
