@@ -62,6 +62,25 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         });
     }
 
+    /// <summary>Returns the keys that have not finished a cron job's latest occurrence, with its time.</summary>
+    public async Task<Dictionary<string, DateTimeOffset>> FindUnfinishedAsync(
+        string job, IEnumerable<string> keys, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        Dictionary<string, DateTimeOffset> unfinished = [];
+        if (FindOwn(job) is { Work.Schedule: not { IsCron: true } })
+            return unfinished;
+
+        var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
+        var commandsFor = commands.For(job);
+        foreach (var (partition, state) in await ReadPartitionsAsync(job, keys.ToHashSet().Contains, cancellationToken))
+        {
+            if (ObservedJob.Of(state, commandsFor(partition.Key)).FindUnfinishedOccurrence(now) is { } time)
+                unfinished[partition.Key] = time;
+        }
+
+        return unfinished;
+    }
+
     /// <summary>Returns the requests whose run has started, or whose key is no longer listed.</summary>
     public async Task<List<RunRequest>> FindServedAsync(
         string job, RequestQueue stored, IEnumerable<string> keys, CancellationToken cancellationToken)

@@ -3,7 +3,8 @@ using System.Collections.Immutable;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Controls which work may run on a candidate that <see cref="Candidate.WaitForJobAsync"/> started before its host.
+/// Controls which work may start: on a candidate that <see cref="Candidate.WaitForJobAsync"/> started before its host,
+/// and while work under another lease comes first.
 /// </summary>
 internal sealed class JobAdmission(CommandFeed commands)
 {
@@ -13,8 +14,21 @@ internal sealed class JobAdmission(CommandFeed commands)
     /// <summary>Completes when all leader work is allowed to run.</summary>
     public Task AllAdmitted => _all?.Task ?? Task.CompletedTask;
 
-    /// <summary>Whether a job is admitted now. Later admissions do not change the function's results.</summary>
-    public Func<string, bool> Current => AllAdmitted.IsCompleted ? static _ => true : Volatile.Read(ref _jobs).Contains;
+    /// <summary>
+    /// Whether the work of a name waits for work under another lease. Set before the candidate starts. When a wait
+    /// ends, call <see cref="CommandFeed.WakeSchedulers"/>.
+    /// </summary>
+    public Func<string, bool> IsHeldBack { get; set; } = static _ => false;
+
+    /// <summary>Whether a job may start. Later admissions do not change the function's results.</summary>
+    public Func<string, bool> Current
+    {
+        get
+        {
+            var admitted = AllAdmitted.IsCompleted ? null : Volatile.Read(ref _jobs);
+            return name => admitted?.Contains(name) != false && !IsHeldBack(name);
+        }
+    }
 
     /// <summary>Admits no work. Called before the candidate starts.</summary>
     public void Restrict() => _all = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -57,6 +57,9 @@ public sealed class PartitionContext
     /// </summary>
     public ILedger Ledger { get; }
 
+    /// <summary>When the key was last added to the plan. Null if that is unknown, or the first plan had it.</summary>
+    internal DateTimeOffset? ListedSince { get; init; }
+
     /// <summary>
     /// Returns whether <see cref="PartitionHash.IndexOf"/> maps a key, such as a customer ID, to this partition. Use
     /// it with a fixed count only.

@@ -6,8 +6,15 @@ using AspireElection.Timing;
 namespace AspireElection.Partitions;
 
 /// <summary>Starts, stops and queries the partitioned services of one candidate.</summary>
+/// <param name="candidate">The candidate in the main election.</param>
+/// <param name="work">What all work of the node shares.</param>
+/// <param name="definitions">The partitioned services and jobs.</param>
+/// <param name="leaderWork">The leader's work in this build, whose run-once jobs come first.</param>
 internal sealed class PartitionClient(
-    Candidate candidate, WorkContext work, IReadOnlyList<PartitionDefinition> definitions)
+    Candidate candidate,
+    WorkContext work,
+    IReadOnlyList<PartitionDefinition> definitions,
+    IReadOnlyList<WorkDefinition>? leaderWork = null)
 {
     private readonly Lock _gate = new();
     private bool _isStarted;
@@ -17,7 +24,7 @@ internal sealed class PartitionClient(
 
     /// <summary>This node's part in each service. Empty on an observer.</summary>
     public IReadOnlyList<PartitionNode> Nodes { get; } =
-        CreateNodes(candidate, work, candidate.Context.Node.IsObserver ? [] : definitions);
+        CreateNodes(candidate, work, candidate.Context.Node.IsObserver ? [] : definitions, leaderWork ?? []);
 
     public PartitionNode? Find(string service) => Nodes.FirstOrDefault(node => node.Service.Name == service);
 
@@ -91,10 +98,18 @@ internal sealed class PartitionClient(
     }
 
     private static List<PartitionNode> CreateNodes(
-        Candidate candidate, WorkContext work, IEnumerable<PartitionDefinition> definitions)
+        Candidate candidate,
+        WorkContext work,
+        IEnumerable<PartitionDefinition> definitions,
+        IReadOnlyList<WorkDefinition> leaderWork)
     {
         List<PartitionNode> nodes = [];
-        nodes.AddRange(definitions.Select(definition => new PartitionNode(new(candidate, work, definition, nodes))));
+        foreach (var definition in definitions)
+        {
+            var gate = new LeaderGate(candidate, work, definition.Work, leaderWork);
+            nodes.Add(new PartitionNode(new(candidate, work, definition, gate, nodes)));
+        }
+
         return nodes;
     }
 }

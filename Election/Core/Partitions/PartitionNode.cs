@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using AspireElection.Jobs;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -89,7 +90,12 @@ internal sealed class PartitionNode
     }
 
     /// <summary>Whether this node accepts partitions.</summary>
-    private bool IsAvailable => !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null;
+    private bool IsAvailable =>
+        !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null && !WaitsForOtherLeader;
+
+    /// <summary>A test chooses the owners itself, so its nodes only hold back the work.</summary>
+    private bool WaitsForOtherLeader =>
+        Service.Gate.Wait is { NeedsOtherLeader: true } && !StoreCapabilities.Of(Context.Store).PlansPartitions;
 
     /// <summary>
     /// Nodes that are starting, or reconnecting after an outage, get time to report first. If this node was disabled
@@ -240,12 +246,15 @@ internal sealed class PartitionNode
         if (!Commands.HasRead)
             await Commands.ReadAsync(limit);
         _commandPoll ??= DetachedTask.Start(() => Commands.PollAsync(_stopping.Token));
-        // A node must know the stored count before it offers to take partitions.
+        // The main ledger is read concurrently, so that it does not delay the report.
+        var refreshing = Service.Gate.RefreshAsync(limit);
+        // A node must know the stored count and the leader's work before it offers to take partitions.
         if (_ledger.ReadAt == long.MinValue)
-            await _ledger.ReadAsync(limit);
-        var members = await ReportAsync(limit);
+            await Task.WhenAll(refreshing, _ledger.ReadAsync(limit));
+        var reporting = ReportAsync(limit);
+        await Task.WhenAll(refreshing, reporting);
         limit.ThrowIfCancellationRequested();
-        _roster.Update(members);
+        _roster.Update(await reporting);
         if (_mustReadPlan || IntactAt == long.MinValue ||
             Clock.GetElapsedTime(_ledger.ReadAt) >= Times.PlanReadPeriod ||
             _roster.Responsive.Any(member => member.Report.PlanVersion > _ledger.Plan?.Version))
@@ -308,6 +317,8 @@ internal sealed class PartitionNode
         if (!isRegular || _isLeaving)
             return;
         _log.OnTick(error is null ? Local.FindError() : Context.Health.Describe(error));
+        if (error is null)
+            _log.OnWait(Service.IsEnabled ? Service.Gate.Wait?.Reason : null);
         _log.OnFencedOut(Local.IsFencedOut);
         _log.OnLost(Local.TakeLostCount());
         _log.OnOwned(Local.OwnedCount, Local.KeyCount);

@@ -20,8 +20,13 @@ public sealed class PartitionOptions
 
     /// <summary>
     /// Gets or sets how many partitions of a job may run concurrently on this node, at least 1. The others wait in the
-    /// order in which they became due, without a thread. The default is no limit. A service must not set it.
+    /// order in which they became due, without a thread. A service must not set it.
     /// </summary>
+    /// <remarks>
+    /// If it is null, 16 runs execute at a time, with two exceptions. A run that is older than a minute does not count.
+    /// A run starts regardless shortly before its <see cref="JobSchedule.StartWithin"/> window closes, or before the
+    /// next occurrence if that is at least an hour after its own. A limit that you set has no exceptions.
+    /// </remarks>
     public int? MaxConcurrentRuns { get; set; }
 
     /// <summary>

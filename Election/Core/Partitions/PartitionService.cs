@@ -6,7 +6,11 @@ namespace AspireElection.Partitions;
 
 /// <summary>What all parts of one partitioned service on one node share.</summary>
 internal sealed class PartitionService(
-    Candidate node, WorkContext work, PartitionDefinition definition, IReadOnlyList<PartitionNode> allServices)
+    Candidate node,
+    WorkContext work,
+    PartitionDefinition definition,
+    LeaderGate gate,
+    IReadOnlyList<PartitionNode> allServices)
 {
     private readonly string _prefix = PartitionElections.PrefixOf(node.Election, definition.Name);
     private readonly ElectionOptions _options = SideCandidateOptions.Of(node);
@@ -14,9 +18,12 @@ internal sealed class PartitionService(
     /// <summary>The context of the main election.</summary>
     public ElectionContext Context => node.Context;
 
-    public WorkContext Work => work;
+    public LeaderGate Gate { get; } = gate;
 
-    public bool IsPaused => work.Commands.For(definition.Work).IsPaused;
+    public WorkContext Work { get; } =
+        work with { Admission = new(work.Commands) { IsHeldBack = _ => gate.Wait is not null } };
+
+    public bool IsPaused => Work.Commands.For(definition.Work).IsPaused;
 
     public PartitionDefinition Definition => definition;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
+using AspireElection.Timing;
 
 namespace AspireElection.Testing;
 
@@ -35,7 +36,10 @@ internal sealed class TestPlans(
             if (!owns)
                 return;
             await WriteAsync(node, key, node.Service.Self, peers, cancellationToken);
-            await UntilAsync(() => HasStarted(node, key), cancellationToken);
+            var heldBackUntil = clock.After(TestElection.MaxWaitForOnceJob);
+            await UntilAsync(
+                () => HasStarted(node, key) || (IsHeldBack(node, key) && clock.GetTimestamp() > heldBackUntil),
+                cancellationToken);
             await UntilAsync(() => node.Map.Partitions.Any(IsOwnedByNode), cancellationToken);
         }
         finally
@@ -45,6 +49,9 @@ internal sealed class TestPlans(
 
         bool IsOwnedByNode(PartitionState partition) => partition.Key == key && partition.Owner == node.Service.Self;
     }
+
+    private static bool IsHeldBack(PartitionNode node, string key) =>
+        node.Service.Gate.Wait is not null && node.Local.Find(key) is { Runner.IsPlanned: true };
 
     private static bool HasStarted(PartitionNode node, string key)
     {

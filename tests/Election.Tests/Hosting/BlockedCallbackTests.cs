@@ -57,7 +57,8 @@ public sealed class BlockedCallbackTests : IAsyncDisposable
             {
                 terms[context.Partition!.Index] = context.Leadership;
                 return _driver.QueryAsync(token);
-            }));
+            },
+            options => options.MaxConcurrentRuns = Partitions));
         using var unblock = new Undo(_driver.Unblock);
         await Poll.UntilAsync(() => _driver.Queries == Partitions, "all partitions run");
 

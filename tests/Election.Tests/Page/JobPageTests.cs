@@ -107,7 +107,7 @@ public sealed class JobPageTests : IAsyncDisposable
         Assert.Equal(303, (await _replicas.PostAsync(one, "drills", form, SameOrigin)).Status);
 
         await Wait.UntilAsync(() => _succeeded.Count(run => run == time) == 7, "the seven partitions are retried");
-        await ReadAsync(one, "./", "*/3 * * * * * UTC", "data-confirm=\"Run bill now, for all partitions? This can be");
+        await ReadAsync(one, "./", "*/3 * * * * * UTC", "data-confirm=\"Run bill now? If partitions have not finished");
     }
 
     [Theory]

@@ -153,6 +153,8 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         _ when slot.IsBusy => "a run of an earlier term has not ended, and may be waiting for the network",
         { Leader.RunningFirst: { } first } => $"the Once job '{first.Definition.Name}' is running. If nothing " +
             $"depends on that job, add {nameof(JobSchedule.InBackground)}() to its schedule",
+        _ when context.Admission.IsHeldBack(slot.Definition.Name) =>
+            "nodes of another build still run partitions of that name. Finish the rollout",
         _ when !context.Admission.Current(slot.Definition.Name) => "the host has not started",
         _ => null,
     };
@@ -185,12 +187,29 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     {
         var work = partitions.Service.Definition.Work;
         var now = context.Clock.GetUtcNow();
-        return new(work.Name, KindOf(work), partitions.Local.GetLeases().ConvertAll(lease => OfPartition(lease, now)))
+        var leases = partitions.Local.GetLeases().ConvertAll(lease => OfPartition(lease, now));
+        if (FindLeaderWait(partitions) is { } wait)
+            leases.Insert(0, new() { Waiting = wait });
+
+        return new(work.Name, KindOf(work), leases)
         {
             IsSuspended = partitions.Service.IsPaused || work.Override.IsDisabled,
             WaitingRuns = (work as JobDefinition)?.RunLimit?.CountWaiting() ?? 0,
             Placement = work.Override.IsDisabled ? new() : OfPlacement(partitions),
         };
+    }
+
+    /// <summary>A wait for the leader of another build is expected for as long as a rollout may take.</summary>
+    private static Delay? FindLeaderWait(PartitionNode partitions)
+    {
+        var service = partitions.Service;
+        var isExpectedToStart = partitions.IsCurrent && service.IsEnabled &&
+            service.Definition.Work.Schedule is not { IsManual: true };
+        if (!isExpectedToStart || service.Gate.Wait is not { } wait)
+            return null;
+
+        var waited = service.Gate.WaitingFor;
+        return wait.NeedsOtherLeader && waited < WorkDefinition.RolloutTime ? null : new(waited, wait.Reason);
     }
 
     /// <summary>Collects the reasons for which partitions may lack an owner.</summary>
@@ -199,7 +218,8 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         // Requests that fail because this node's thread pool is starved say nothing about the store.
         IsStoreUnavailable = !partitions.IsCurrent && context.Main.Health is { Error: not null, IsStarved: false },
         AcquireError = partitions.Error,
-        PlanProblems = partitions.Map?.Problems ?? [],
+        // The stored plan is not in use while the leader runs the work.
+        PlanProblems = partitions.Service.Gate.Wait == LeaderWait.OtherKind ? [] : partitions.Map?.Problems ?? [],
         HasKeyError = partitions.Map?.HasKeyError == true,
     };
 

@@ -121,9 +121,9 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
         EndTurn();
     }
 
-    private async Task WaitForTurnAsync(ScheduledJob job, Turnstile limit)
+    private async Task WaitForTurnAsync(ScheduledJob job, RunLimit limit)
     {
-        var entering = limit.TryEnterAsync(term.Stopping);
+        var entering = limit.TryEnterAsync(job.Plan, term.Stopping);
         try
         {
             if (!entering.IsCompleted)

@@ -13,12 +13,14 @@ internal sealed class ScheduledJob : ActiveWork
     private readonly ClosedRunReporter _reporter;
     private readonly JobCancellation _cancellation;
     private readonly long _firstTerm;
+    private readonly int _position;
     private readonly bool _takesCommands;
     private volatile bool _hasBegun;
     private volatile bool _hasUnreadableRecord;
     private long _saveAgainAt = long.MaxValue;
     private JobAttempt? _attempt;
     private JobResult? _result;
+    private OtherKind? _otherKind;
     private string? _lastError;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
@@ -33,6 +35,7 @@ internal sealed class ScheduledJob : ActiveWork
         _journal = journal;
         _reporter = new(_job, term);
         _cancellation = new(term);
+        _position = position;
         _takesCommands = existed is not null;
         _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
         var stored = journal.State;
@@ -42,7 +45,8 @@ internal sealed class ScheduledJob : ActiveWork
         var now = Moment.Of(term.Clock);
         var control = journal.History.Plan.Control;
         var commands = existed is null ? default : term.ExchangeCommands(_job, control, existed.Value);
-        Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Policy, position, commands, now);
+        _otherKind = commands.OtherKind;
+        Plan = Restore(commands, now);
         if (existed == false && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
             Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
     }
@@ -70,7 +74,7 @@ internal sealed class ScheduledJob : ActiveWork
     public JobPlan Plan { get; private set; }
 
     /// <inheritdoc cref="JobDefinition.RunLimit"/>
-    public Turnstile? RunLimit => _job.RunLimit;
+    public RunLimit? RunLimit => _job.RunLimit;
 
     public bool RunsFirst => Plan.Schedule.HoldsBackOtherWork;
 
@@ -103,10 +107,17 @@ internal sealed class ScheduledJob : ActiveWork
             await _job.PollAsync();
 
         var now = Moment.Of(Term.Clock);
+        var commands = Term.ExchangeCommands(_job, Plan.Control);
+        if (commands.OtherKind is { } other && other != _otherKind)
+        {
+            // The plan that this term has restored may have closed occurrences as missed that the other kind served.
+            Plan = _hasBegun ? JobRules.OnKindChanged(Plan, other, now) : Restore(commands, now);
+            _otherKind = other;
+        }
+
         if (Slot.TakeRunRequest())
             Plan = JobRules.OnRequested(Plan, RunIds.OfLocalRequest(Term.Leadership.Token, Slot.StartedRuns), now.Wall);
 
-        var commands = Term.ExchangeCommands(_job, Plan.Control);
         Plan = JobRules.Update(Plan, commands, now);
         var schedule = _job.Schedule;
         if (schedule != Plan.Schedule)
@@ -193,6 +204,9 @@ internal sealed class ScheduledJob : ActiveWork
     }
 
     protected override void OnResult(JobResult result) => _result = WithReturn(result);
+
+    private JobPlan Restore(Commands commands, Moment now) =>
+        JobRules.Restore(_journal.History, _job.Schedule, _job.Policy, _position, commands, now);
 
     private JobResult WithReturn(JobResult result) => result with
     {

@@ -96,7 +96,7 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
             {
                 // A job class creates its own scope.
                 Scopes = job is DelegateJob ? scopes : null,
-                RunLimit = registration.Options.MaxConcurrentRuns is { } limit ? new(limit) : null,
+                RunLimit = new(registration.Options.MaxConcurrentRuns, clock),
             };
         }
 

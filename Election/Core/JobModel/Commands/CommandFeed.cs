@@ -56,6 +56,20 @@ internal sealed class CommandFeed(
             return _known.GetValueOrDefault(job)?.Highest ?? default;
     }
 
+    /// <inheritdoc cref="KnownCommands.WasEverPartitioned"/>
+    public bool WasEverPartitioned(string name)
+    {
+        lock (_gate)
+            return _known[name].WasEverPartitioned;
+    }
+
+    /// <summary>Sets <see cref="Commands.OtherKind"/> for the job's schedulers.</summary>
+    public void SetOtherKind(WorkDefinition definition, OtherKind? other)
+    {
+        lock (_gate)
+            _known[definition.Name].OtherKind = other;
+    }
+
     /// <inheritdoc cref="KnownCommands.Remember"/>
     public void Remember(WorkDefinition definition, JobControlRecord applied, bool isLeader)
     {

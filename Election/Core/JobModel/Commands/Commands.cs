@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace AspireElection.Jobs;
 
@@ -18,6 +19,15 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
 
     /// <summary>When <see cref="Request"/> was made. Earlier releases do not store that.</summary>
     public DateTimeOffset? RequestedAt { get; init; }
+
+    /// <inheritdoc cref="RunRequest.IsRepair"/>
+    public bool IsRepair { get; init; }
+
+    /// <inheritdoc cref="PartitionContext.ListedSince"/>
+    public DateTimeOffset? ListedSince { get; init; }
+
+    /// <summary>How far the job has come as a leader job if it is partitioned, and the reverse, or null.</summary>
+    public OtherKind? OtherKind { get; init; }
 
     /// <summary>The latest request for this partition alone, or null.</summary>
     public RunRequest? KeyRequest { get; init; }
@@ -47,6 +57,13 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     /// <summary>The <see cref="JobContext.ScheduledTime"/> of a run that serves no unfinished occurrence.</summary>
     public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <summary>
+    /// Whether the request is only for an unfinished occurrence, so that a partition which has finished that since does
+    /// not run. Earlier releases run it again, with the occurrence's time from <see cref="At"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepair { get; init; }
 
     /// <summary>The number of keys in a result of <see cref="Describe"/>.</summary>
     public static int CountOf(string keys) => keys.Length / Base64Url.GetEncodedLength(HashBytes);

@@ -14,6 +14,7 @@ internal sealed class NodeLog(PartitionService service)
     private Type? _unexpected;
     private string? _refusal;
     private string? _shortage;
+    private string? _wait;
     private bool _wasFencedOut;
 
     /// <summary>Why this node's requests keep failing, or null.</summary>
@@ -55,6 +56,12 @@ internal sealed class NodeLog(PartitionService service)
     {
         if (Interlocked.Exchange(ref _refusal, reason) != reason && reason is not null)
             PartitionLog.Refused(Context.Logger, Context.Election, service.Name, reason);
+    }
+
+    public void OnWait(string? reason)
+    {
+        if (Interlocked.Exchange(ref _wait, reason) != reason && reason is not null)
+            PartitionLog.Waits(Context.Logger, Context.Election, service.Name, reason);
     }
 
     public void OnFencedOut(bool isFencedOut)

@@ -47,6 +47,15 @@ internal static partial class PartitionLog
         "terms. If there are any, make the leader resign again: {Reason}")]
     public static partial void ResignationNotStored(ILogger logger, string election, string reason);
 
+    [LoggerMessage(180, LogLevel.Information,
+        "Election '{Election}': the partitions of '{Service}' do not start on this node yet, because {Reason}")]
+    public static partial void Waits(ILogger logger, string election, string service, string reason);
+
+    [LoggerMessage(181, LogLevel.Information,
+        "Election '{Election}': '{Job}' does not start on the leader while nodes of another build run partitions of " +
+        "that name")]
+    public static partial void LeaderWorkWaits(ILogger logger, string election, string job);
+
     [LoggerMessage(98, LogLevel.Error, "Election '{Election}': updating the partitions of '{Service}' failed")]
     public static partial void TickFailed(ILogger logger, string election, string service, Exception exception);
 }

@@ -14,6 +14,14 @@ internal sealed class PartitionReader(IElectionStore store, string election, str
     private readonly PlanLedger _ledger =
         new(store, PartitionElections.Plan(PartitionElections.PrefixOf(election, service)), clock);
 
+    /// <summary>Returns whether any node holds or accepts partitions.</summary>
+    public async Task<bool> IsInUseAsync(CancellationToken cancellationToken)
+    {
+        _roster.Update(await store.ListAsync(PartitionElections.Plan(_prefix), cancellationToken));
+        return _roster.HasAvailablePeer ||
+            _roster.Responsive.Any(member => member.Report.States.Any(state => state.IsHeld()));
+    }
+
     /// <param name="commands">The election's commands, which also list its partitioned services.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     public async Task<PartitionMap> ReadAsync(JobCommands commands, CancellationToken cancellationToken)

@@ -187,7 +187,13 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         var hasRoom = Interlocked.Increment(ref _admitted) <= service.MaxPerNode;
         var acceptsPartition = hasRoom && service.IsEnabled && !_isStopped;
         if (acceptsPartition && index.TryGetValue(key, out var position))
-            return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store);
+        {
+            return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store)
+            {
+                ListedSince = position.ListedSince,
+            };
+        }
+
         Interlocked.Decrement(ref _admitted);
         return null;
     }
@@ -278,9 +284,20 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         return roster.Responsive.HasOnlyWaiter(position.Slot, successor.Id, service.Self);
     }
 
-    private sealed record KeyIndex(IReadOnlyList<string?> Keys, Dictionary<string, (int Slot, int Index)> Positions)
+    private sealed record KeyPosition(int Slot, int Index, DateTimeOffset? ListedSince);
+
+    private sealed record KeyIndex(IReadOnlyList<string?> Keys, Dictionary<string, KeyPosition> Positions)
     {
-        public static KeyIndex Of(PartitionPlan plan) => new(
-            plan.Keys, plan.OrderedSlots.Index().ToDictionary(s => plan.Keys[s.Item]!, s => (s.Item, s.Index)));
+        public static KeyIndex Of(PartitionPlan plan)
+        {
+            Dictionary<string, KeyPosition> positions = [];
+            foreach (var (index, slot) in plan.OrderedSlots.Index())
+            {
+                var key = plan.Keys[slot]!;
+                positions[key] = new(slot, index, plan.ListedSince.TryGetValue(key, out var time) ? time : null);
+            }
+
+            return new(plan.Keys, positions);
+        }
     }
 }

@@ -127,7 +127,9 @@ internal sealed class Planner(
         HashSet<CandidateId> settled, KeyList? listed, bool mayContinueRecovery)
     {
         var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
-        var keyed = listed?.Keys is { } current ? stored.WithKeys(current) : stored;
+        // The first plan does not know since when its keys have been listed.
+        DateTimeOffset? addedAt = ledger.Plan is null ? null : service.Work.Clock.GetUtcNow();
+        var keyed = listed?.Keys is { } current ? stored.WithKeys(current, addedAt) : stored;
         var assignments =
             Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation, _advice);
         var moves = _history.Find(keyed, Clock.GetUtcNow());

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Globalization;
 using AspireElection.Stores;
 
@@ -30,6 +31,10 @@ internal sealed record PartitionPlan(
     /// <summary>Why the last call of the key source failed, or null.</summary>
     public string? KeyError { get; init; }
 
+    /// <summary>When each key was added that the first plan did not have. Earlier releases drop these times.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset> ListedSince { get; init; } =
+        ReadOnlyDictionary<string, DateTimeOffset>.Empty;
+
     public IReadOnlyList<PartitionMove> Moves { get; init; } = [];
 
     /// <summary>The slots that have a key, in the order of <see cref="PartitionContext.Index"/>.</summary>
@@ -45,7 +50,9 @@ internal sealed record PartitionPlan(
         new Assignment[count]);
 
     /// <summary>Adds and removes keys. Returns this instance if they are the same.</summary>
-    public PartitionPlan WithKeys(IReadOnlySet<string> keys)
+    /// <param name="keys">The keys that are listed.</param>
+    /// <param name="now">The time to record for the added keys, or null to record none.</param>
+    public PartitionPlan WithKeys(IReadOnlySet<string> keys, DateTimeOffset? now = null)
     {
         if (keys.SetEquals(Keys.OfType<string>()))
             return this;
@@ -56,13 +63,21 @@ internal sealed record PartitionPlan(
             .Where(slot => slot >= Keys.Count || slots[slot].Key is null)
             .OrderBy(slot => slot < Keys.Count && Keys[slot] is not null)
             .ToList();
+        var listedSince = ListedSince.Where(entry => keys.Contains(entry.Key)).ToDictionary();
         foreach (var (key, slot) in keys.Except(Keys.OfType<string>()).Order(StringComparer.Ordinal).Zip(free))
         {
             if (slot == slots.Count)
                 slots.Add(default);
             slots[slot] = (key, default);
+            if (now is { } time)
+                listedSince[key] = time;
         }
 
-        return this with { Keys = [.. slots.Select(s => s.Key)], Assignments = [.. slots.Select(s => s.Assignment)] };
+        return this with
+        {
+            Keys = [.. slots.Select(slot => slot.Key)],
+            Assignments = [.. slots.Select(slot => slot.Assignment)],
+            ListedSince = listedSince,
+        };
     }
 }

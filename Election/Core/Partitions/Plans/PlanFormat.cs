@@ -30,7 +30,10 @@ internal static class PlanFormat
             [.. Enumerable.Range(0, owners.Length).Where(slot => plan.Assignments[slot].IsMoving)],
             moves,
             plan.IsRecovering,
-            plan.KeyError);
+            plan.KeyError)
+        {
+            ListedSince = plan.ListedSince.Count == 0 ? null : [.. plan.Keys.Select(key => ToStoredTime(plan, key))],
+        };
         return JsonSerializer.Serialize(stored, PlanJson.Default.StoredPlan);
 
         int IndexOf(CandidateId? node)
@@ -65,6 +68,7 @@ internal static class PlanFormat
         {
             IsRecovering = stored.IsRecovering,
             KeyError = UntrustedText.Line(stored.KeyError),
+            ListedSince = ReadListedSince(stored),
             Moves =
             [
                 .. stored.Moves.Where(m => NodeAt(m.From) is not null && NodeAt(m.To) is not null)
@@ -74,6 +78,22 @@ internal static class PlanFormat
         };
 
         CandidateId? NodeAt(int index) => index >= 0 && index < nodes.Length ? nodes[index] : null;
+    }
+
+    private static long ToStoredTime(PartitionPlan plan, string? key) =>
+        key is not null && plan.ListedSince.TryGetValue(key, out var time) ? time.ToUnixTimeMilliseconds() : 0;
+
+    private static Dictionary<string, DateTimeOffset> ReadListedSince(StoredPlan plan)
+    {
+        var latest = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+        Dictionary<string, DateTimeOffset> times = [];
+        foreach (var (key, time) in plan.Keys.Zip(plan.ListedSince ?? []))
+        {
+            if (key is not null && time > 0 && time <= latest)
+                times[key] = DateTimeOffset.FromUnixTimeMilliseconds(time);
+        }
+
+        return times;
     }
 
     private static bool IsValid(StoredPlan plan) =>
@@ -103,7 +123,12 @@ internal sealed record StoredPlan(
     int[] Moving,
     StoredMove[] Moves,
     bool IsRecovering,
-    string? KeyError);
+    string? KeyError)
+{
+    /// <summary>For each slot, its key's <see cref="PartitionPlan.ListedSince"/> in Unix milliseconds, or 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? ListedSince { get; init; }
+}
 
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]

@@ -72,7 +72,13 @@ internal static partial class JobRules
         if (commands.Request > requests.Known)
         {
             requests = requests with { Known = commands.Request };
-            if (commands.RequestApplies)
+            var isRepaired = commands.RequestApplies && commands.IsRepair && !HasUnfinishedOccurrence(plan, now);
+            if (isRepaired && !requests.IsPending)
+            {
+                // The run that has finished the occurrence serves the request.
+                requests = requests with { Started = commands.Request };
+            }
+            else if (commands.RequestApplies && !isRepaired)
             {
                 var id = RunIds.OfRequest(commands.Request);
                 requests = requests.Add(RequestScope.Job, id, commands.RequestedAt ?? now.Wall);
@@ -88,6 +94,9 @@ internal static partial class JobRules
         plan = plan with { Requests = requests };
         return plan.Control.IsDisabled ? RefuseRequests(plan) : plan;
     }
+
+    private static bool HasUnfinishedOccurrence(JobPlan plan, Moment now) =>
+        now.HasReached(plan.Scheduled) || plan.Current is { Cause: RunCause.Schedule };
 
     /// <summary>A request for a disabled job must not start when the job is enabled again.</summary>
     private static JobPlan RefuseRequests(JobPlan plan)

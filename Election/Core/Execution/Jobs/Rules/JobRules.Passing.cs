@@ -1,7 +1,7 @@
 namespace AspireElection.Jobs;
 
-// Occurrences that pass although the job could not have run them: it was paused, new, or had another schedule. They are
-// listed so that they can be retried, but no success is expected of them.
+// Occurrences that pass although the job could not have run them: it was paused, new, had another schedule, or its key
+// was removed. They are listed so that they can be retried, but no success is expected of them.
 internal static partial class JobRules
 {
     /// <summary>
@@ -14,6 +14,24 @@ internal static partial class JobRules
             return plan;
 
         return PassOver(plan, knownSince.AddTicks(1), plan.Scheduled?.Wall, plan.Control.IsPaused);
+    }
+
+    /// <summary>Closes what has come due before a key returned. A periodic job runs as for a new key.</summary>
+    private static JobPlan PassOverUnlisted(JobPlan plan, DateTimeOffset listedSince, Moment now)
+    {
+        var isFromWrongClock = listedSince - now.Wall > Moment.MaxClockSkew;
+        var end = listedSince < now.Wall ? listedSince : now.Wall;
+        if (isFromWrongClock || plan.Schedule.IsRunOnce || plan.Scheduled?.Wall is not { } first || first >= end)
+            return plan;
+
+        plan = ForgetClosedRun(CloseWaitingRun(plan));
+        // The key was removed on purpose, so it is not overdue.
+        plan = plan with { Failures = plan.Failures with { DueSince = null, FirstAttemptUntil = null } };
+        if (!plan.Schedule.IsCron)
+            return MoveSchedule(plan, end, now);
+
+        var next = plan.Schedule.NextAfter(end.AddTicks(-1));
+        return PassOver(MoveSchedule(plan, next, now), first, next, plan.Control.IsPaused);
     }
 
     /// <summary>Moves the schedule position past occurrences of the last suspension, and closes them.</summary>

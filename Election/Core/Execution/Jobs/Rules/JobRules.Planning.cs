@@ -13,6 +13,7 @@ internal static partial class JobRules
     public static JobPlan Restore(
         JobHistory past, JobSchedule schedule, JobRetry policy, int position, Commands commands, Moment now)
     {
+        past = InheritPosition(past, schedule, commands, now);
         var isEdited = past.Plan.Schedule != schedule.ToString();
         var previous = isEdited ? JobSchedule.ParseCron(past.Plan.Schedule) : null;
         var plan = PlanConverter.Load(past, previous ?? schedule, policy, now);
@@ -25,6 +26,10 @@ internal static partial class JobRules
         // The cancel of a version that this build lacks must still be recorded.
         if (commands.Cancel is { } cancel && plan.Current?.Version != schedule.Version)
             plan = CancelCurrent(plan, cancel);
+
+        plan = OnKindChanged(plan, commands.OtherKind, now);
+        if (commands.ListedSince is { } listedSince)
+            plan = PassOverUnlisted(plan, listedSince, now);
 
         var storedPosition = plan.Scheduled;
         if (previous is not null)

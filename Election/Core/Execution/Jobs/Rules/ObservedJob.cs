@@ -118,6 +118,20 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
         return schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now);
     }
 
+    /// <summary>Returns the cron occurrence that a run request would serve, or null if it would add a run.</summary>
+    public DateTimeOffset? FindUnfinishedOccurrence(DateTimeOffset now)
+    {
+        if (Record.State is not { HasCronSchedule: true } state)
+            return null;
+
+        // Occurrences that came due while the job was disabled are discarded.
+        var wasDisabled = Commands.Disabling is { IsPaused: false } enabling && Plan.Scheduled < enabling.At;
+        if (Plan.Scheduled is { } due && due <= now && !wasDisabled)
+            return JobSchedule.ParseCron(state.Schedule)?.LatestDue(due, now) ?? due;
+
+        return Current is { Cause: RunCause.Schedule } current ? current.Time : null;
+    }
+
     /// <summary>Whether the job or partition may still run a retry that is stored.</summary>
     public bool Awaits(RunRequest retry, DateTimeOffset now)
     {
