@@ -67,7 +67,8 @@ internal sealed class Balancer
             if (_plan.Keys[slot] is null || _plan.Assignments[slot].IsMoving)
                 continue;
 
-            if (_members.HolderOf(slot) is not { } holder)
+            // A stopping node takes nothing over. Its last report can seem later because a store's times are estimates.
+            if (_members.HolderOf(slot) is not { Report.IsAvailable: true } holder)
                 continue;
 
             foreach (var member in _members)
