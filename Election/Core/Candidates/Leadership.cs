@@ -18,6 +18,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private LazyCancellation _stopping;
     private LazyCancellation _ended;
     private LazyCompletion _endNotified;
+    private LazyCompletion _endRecorded;
     private PoolUsage? _poolUsage;
     private int _holders;
     private LossReasonLatch _stopReason;
@@ -114,8 +115,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     public LossReason? EndedBecause => _lossReason.Value;
 
     /// <summary>
-    /// Resigns: cancels <see cref="Resigning"/>, waits up to <see cref="ElectionOptions.DrainLimit"/> for the work to
-    /// finish, and then releases the lease.
+    /// Resigns: cancels <see cref="Resigning"/>, waits until the leader's work has ended, and then releases the lease.
+    /// Called from that work, it does not wait.
     /// </summary>
     public ValueTask DisposeAsync()
     {
@@ -160,6 +161,14 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     /// <summary>Completes after the end has been published, logged and measured.</summary>
     internal Task EndNotified => _endNotified.Task;
+
+    /// <summary>Completes when the last handover note of the term has been written, or could not be.</summary>
+    internal Task EndRecorded => _endRecorded.Task;
+
+    /// <summary>Whether the lease is kept until the process exits, instead of being released.</summary>
+    internal bool EndsWithProcess { get; set; }
+
+    internal void OnEndRecorded() => _endRecorded.Set();
 
     /// <summary>
     /// The timestamp at which <see cref="End"/> must be called, or <see cref="long.MinValue"/> once it has been.

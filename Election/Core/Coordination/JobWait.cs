@@ -59,6 +59,9 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
 
     private bool IsRunningRequiredJob => runner.Slots.Any(slot => slot.IsBusy && _required.Contains(slot.Definition));
 
+    private bool HasFailedHere =>
+        runner.Slots.Any(slot => slot.Current is { Outcomes.IsDown: true } && _required.Contains(slot.Definition));
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -242,12 +245,23 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             return Describe(record);
         }
 
+        if (HasFailedHere && WouldExit(leader, entries))
+        {
+            WithdrawRequest();
+            return $"{Describe(record)}; this node does not request the leadership again, because a handover ends " +
+                $"the process of {leader.NodeId}";
+        }
+
         if (Clock.GetTimestamp() < _nextRequestAt)
             return $"{Describe(record)}; this node backs off before it requests the leadership again";
         _handoverRequest ??= node.Loop.RequestHandover();
         return $"the build of the leader, {leader.NodeId}, does not have this job or version, " +
             "so this node has requested a handover";
     }
+
+    private static bool WouldExit(Leader leader, IReadOnlyDictionary<string, string> entries) =>
+        JobCatalog.From(entries)?.Jobs.Keys.Select(name => RecordReader.Read(entries, name).State)
+            .Any(state => state?.LastTerm == leader.Term && state.Plan is { EndsProcess: true }) == true;
 
     /// <summary>Returns whether the leader's build has the job, or null if it is too early to know.</summary>
     private bool? LeaderHasJob(Leader leader, IReadOnlyDictionary<string, string> entries, JobRecord record)

@@ -43,6 +43,8 @@ internal static class CandidateFactory
             election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         var lifetime = services.GetService<IHostApplicationLifetime>();
         lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobAttempt.OnHostStopping(), null);
+        var shutdownTimeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        candidate.Context.Host = new HostStop(lifetime, shutdownTimeout);
         var controller = candidate.Work;
         controller.Attach(
             () =>

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
@@ -27,6 +28,7 @@ internal static class JobValidation
                 $"allowed: {ElectionOptionsValidator.NameRule}")
             .Concat(all.GroupBy(work => work.Name, work => work.Class).Where(same => same.Count() > 1)
                 .Select(same => DescribeDuplicate(same.Key, same, hosted)))
+            .Concat(services.GetKeyedServices<ServicesInHost>(election).SelectMany(group => group.Problems))
             .Concat(jobs.OfType<ScopedJob>().SelectMany(job => job.Problems))
             .Concat(jobs.Select(ValidateSchedule).Concat(hosted.Select(s => s.Validate(services))).OfType<string>())
             .ToList();

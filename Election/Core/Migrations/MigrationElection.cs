@@ -32,6 +32,7 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             CandidatePurpose.Migrations);
         candidate.Context.OnCampaignEnded = context.OnCampaignEnded;
         candidate.Context.Backup = context.Backup;
+        candidate.Context.Host = context.Host;
         return candidate;
     }
 }

@@ -1,3 +1,4 @@
+using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
@@ -9,22 +10,6 @@ namespace AspireElection.Tests.Diagnostics;
 /// <summary>What an operator finds in the log, and what is not there.</summary>
 public sealed class OperatorLogTests : SimulatedHostTests
 {
-    [Theory]
-    [InlineData("class", 1)]
-    [InlineData("factory", 1)]
-    [InlineData("singleton only", 0)]
-    public void A_service_that_the_host_runs_too_causes_a_warning(string registration, int warnings) => Run(async () =>
-    {
-        await using var replica = await new Replica("a", Store, election => _ = registration switch
-        {
-            "class" => election.AddHostedService<Relay>().Services.AddHostedService<Relay>(),
-            "factory" => election.AddHostedService<Relay>().Services.AddHostedService(_ => new Relay()),
-            _ => election.AddHostedService<Relay>().Services.AddSingleton<Relay>(),
-        }).LeadAsync();
-
-        Assert.Equal(warnings, Count(replica, "Relay is also registered with the host"));
-    });
-
     [Fact]
     public void A_warning_is_logged_once_when_the_last_candidate_enters_standby() => Run(async () =>
     {
@@ -51,7 +36,8 @@ public sealed class OperatorLogTests : SimulatedHostTests
         await using var replica = await new Replica(
             "a",
             store,
-            election => election.AddHostedService<Relay>().AddJob("tick", JobSchedule.Every(Lease / 10), () => { }),
+            election => election.AddHostedService<Relay>(Declarations.EndsItsWork)
+                .AddJob("tick", JobSchedule.Every(Lease / 10), () => { }),
             UseDefaultLease).LeadAsync();
         await WaitAsync(leases: 1);
         var before = replica.Log.Count();

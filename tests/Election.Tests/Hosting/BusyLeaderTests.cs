@@ -66,16 +66,17 @@ public sealed class BusyLeaderTests : SimulatedHostTests
     });
 
     [Fact]
-    public void A_request_to_shut_down_ends_the_protection_although_the_shutdown_waits_for_the_pool() => Run(async () =>
+    public void A_request_to_shut_down_cancels_the_work_and_keeps_the_lease_while_the_pool_is_full() => Run(async () =>
     {
         await using var leader = await StartLeaderAsync();
         World.IsExecuting = _ => true;
         await World.StarvePoolAsync(Lease * 2);
 
         leader.Host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        await World.StarvePoolAsync(Lease);
+        await World.StarvePoolAsync(Lease * 2);
 
-        Assert.Equal(LossReason.Expired, _runs[0].EndedBecause);
+        Assert.Equal(LossReason.Stopped, _runs[0].StopReason);
+        Assert.NotEqual(LossReason.Expired, _runs[0].EndedBecause);
     });
 
     [Fact]

@@ -91,8 +91,9 @@ public sealed class HostParityTests
                 _ = factory is null ? Services.AddHostedService<T>() : Services.AddHostedService(factory);
             else
                 _ = factory is null
-                    ? Election.AddHostedService<T>(typeof(T).GenericTypeArguments.FirstOrDefault()?.Name)
-                    : Election.AddHostedService(factory);
+                    ? Election.AddHostedService<T>(
+                        Declarations.EndsItsWork, typeof(T).GenericTypeArguments.FirstOrDefault()?.Name)
+                    : Election.AddHostedService(factory, Declarations.EndsItsWork);
             return this;
         }
     }

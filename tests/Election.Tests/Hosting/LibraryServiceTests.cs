@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>Tests <c>AddHostedServices</c>. The tests that stop a host share the process's exit code.</summary>
+/// <summary>Tests <c>AddHostedServices</c>.</summary>
 public sealed class LibraryServiceTests : SimulatedHostTests
 {
     private readonly Journal _journal = new();
@@ -39,77 +39,38 @@ public sealed class LibraryServiceTests : SimulatedHostTests
             .AddSingleton<IHostedService>(_ => new Server("untyped", _journal))
             .AddSingleton(_ => new Server("singleton", _journal))
             .AddSingleton<IHostedService, Server>(provider => provider.GetRequiredService<Server>())
-            .AddSingleton<IHostedService>(new Server("instance", _journal)));
+            .AddSingleton<IHostedService>(new Server("instance", _journal)), Declarations.EndsItsWork);
     });
 
     [Fact]
-    public void A_service_that_two_functions_add_runs_once_and_the_second_function_is_reported() => Run(async () =>
+    public void A_service_that_two_functions_add_runs_once() => Run(async () =>
     {
         await using var replica = await new Replica("a", Store, election => election
-            .AddHostedServices(services => services.AddSingleton(_journal).AddHostedService<Scheduler>())
+            .AddHostedServices(s => s.AddSingleton(_journal).AddHostedService<Scheduler>(), Declarations.EndsItsWork)
             .AddHostedServices(services => services.AddHostedService<Scheduler>())).LeadAsync();
 
         await World.DelayAsync(TimeSpan.FromSeconds(5));
 
         Assert.Equal(["class started"], _journal.Lines);
-        Assert.Single(replica.Log, line => line.Contains("added no hosted service", StringComparison.Ordinal));
     });
 
     [Fact]
     public void A_missing_dependency_fails_host_startup() => Run(async () =>
     {
         await using var replica = new Replica(
-            "a", Store, election => election.AddHostedServices(services => services.AddHostedService<Scheduler>()));
+            "a", Store, e => e.AddHostedServices(s => s.AddHostedService<Scheduler>(), Declarations.EndsItsWork));
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(replica.StartAsync);
 
         Assert.Contains(nameof(Journal), error.Message, StringComparison.Ordinal);
     });
 
-    [Theory]
-    [InlineData("resign", 1)]
-    [InlineData("pause", 1)]
-    [InlineData("fail", 1)]
-    [InlineData("shut down", 0)]
-    public void A_service_that_starts_once_stops_its_host_when_it_ends(string end, int exitCode) => Run(async () =>
-    {
-        await using var leader = await new Replica("a", Store, election => Add(election, "a")).LeadAsync();
-        await using var follower = await new Replica("b", Store, election => Add(election, "b")).StartAsync();
-        await _journal.UntilAsync("a started");
-        try
-        {
-            await (end switch
-            {
-                "resign" => leader.Node.ResignAsync(),
-                "pause" => follower.Node.PauseJobAsync(nameof(Server)),
-                "fail" => Task.CompletedTask,
-                _ => leader.Host.StopAsync(),
-            });
-            await Poll.UntilAsync(() => follower.Node.IsLeader, "the follower leads");
-            await World.DelayAsync(TimeSpan.FromSeconds(10));
-
-            Assert.Equal((exitCode, 1), (Environment.ExitCode, _journal.Count("a started")));
-            Assert.Equal((true, false), (IsStopping(leader), IsStopping(follower)));
-        }
-        finally
-        {
-            Environment.ExitCode = 0;
-        }
-
-        void Add(ElectionBuilder election, string node) => election.AddHostedServices(
-            services => services.AddHostedService(_ => new Server(node, _journal, fails: (node, end) == ("a", "fail"))),
-            options => options.StartsOncePerProcess = true);
-
-        static bool IsStopping(Replica replica) => replica.Host.Services.GetRequiredService<IHostApplicationLifetime>()
-            .ApplicationStopping.IsCancellationRequested;
-    });
-
-    private class Server(string name, Journal journal, bool fails = false) : IHostedService, IDisposable
+    private class Server(string name, Journal journal) : IHostedService, IDisposable
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
             journal.Write($"{name} started");
-            return fails ? throw new IOException("The broker is unavailable.") : Task.CompletedTask;
+            return Task.CompletedTask;
         }
 
         public Task StopAsync(CancellationToken cancellationToken)

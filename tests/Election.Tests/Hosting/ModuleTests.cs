@@ -52,7 +52,7 @@ public sealed class ModuleTests
         await LeadAsync(host, test);
         await host.StopAsync(CancellationToken.None);
 
-        var line = Assert.Single(log.Lines, line => line.Contains("Invoices", StringComparison.Ordinal));
+        var line = Assert.Single(log.Lines, line => line.Contains(": Invoices", StringComparison.Ordinal));
         Assert.EndsWith(": Invoices, Mail", line, StringComparison.Ordinal);
     }
 

@@ -23,7 +23,7 @@ public sealed class ServiceCleanupTests : SimulatedHostTests
         Assert.DoesNotContain(old.Log, line => line.Contains("failed", StringComparison.Ordinal));
 
         Replica CreateReplica(string id) =>
-            new(id, Store, election => election.AddHostedService(_ => new TokenUser(id, _journal)));
+            new(id, Store, e => e.AddHostedService(_ => new TokenUser(id, _journal), Declarations.EndsItsWork));
     });
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class ServiceCleanupTests : SimulatedHostTests
             if (isPartitioned)
                 election.AddPartitionedService<Listener>(count: 1);
             else
-                election.AddHostedService<Listener>().Services.AddSingleton<Listener>();
+                election.AddHostedService<Listener>(Declarations.EndsItsWork).Services.AddSingleton<Listener>();
         }
     }
 

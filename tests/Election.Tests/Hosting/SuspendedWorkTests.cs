@@ -35,7 +35,8 @@ public sealed class SuspendedWorkTests : SimulatedHostTests
     {
         var mayStop = new TaskCompletionSource();
         await using var leader = await new Replica("a", Store, election =>
-            election.AddHostedService(_ => new Service("first", _journal, mayStop.Task), "first")).LeadAsync();
+            election.AddHostedService(
+                _ => new Service("first", _journal, mayStop.Task), Declarations.EndsItsWork, "first")).LeadAsync();
         await _journal.UntilAsync("first started");
         await leader.Node.PauseJobAsync("first");
         await _journal.UntilAsync("first stopped");
@@ -84,6 +85,7 @@ public sealed class SuspendedWorkTests : SimulatedHostTests
                 _ => Interlocked.Increment(ref starts) <= 7
                     ? throw new InvalidOperationException("Not yet.")
                     : new Service("flaky", _journal),
+                Declarations.EndsItsWork,
                 "flaky")).LeadAsync();
 
         // Seven failures would otherwise back off for more than two minutes.
@@ -157,8 +159,8 @@ public sealed class SuspendedWorkTests : SimulatedHostTests
     });
 
     private void AddServices(ElectionBuilder election) => election
-        .AddHostedService(_ => new Service("first", _journal), "first")
-        .AddHostedService(_ => new Service("second", _journal), "second");
+        .AddHostedService(_ => new Service("first", _journal), Declarations.EndsItsWork, "first")
+        .AddHostedService(_ => new Service("second", _journal), Declarations.EndsItsWork, "second");
 
     private sealed class Service(string name, Journal journal, Task? mayStop = null) : IHostedService, IDisposable
     {

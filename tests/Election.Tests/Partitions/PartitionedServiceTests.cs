@@ -232,7 +232,7 @@ public sealed class PartitionedServiceTests
         });
 
     [Fact]
-    public void A_partition_whose_old_instance_hangs_goes_to_another_node_instead_of_back_to_that_one() =>
+    public void After_a_lost_lease_a_partition_whose_instance_hangs_goes_to_another_node() =>
         _cluster.Run(async () =>
         {
             var hang = new TaskCompletionSource();
@@ -252,9 +252,9 @@ public sealed class PartitionedServiceTests
             try
             {
                 await started.Task.WaitAsync(TimeSpan.FromMinutes(1), Poll.Clock);
-                stuck.Node.Standby = true;
-                await stuck.UntilLoggedAsync("Partition '0' of 'Relay'");
-                stuck.Node.Standby = false;
+                var owned = stuck.Node.Work.Workload.Partitions!.Nodes[0].Local.Find("0")!.Candidate;
+                await _cluster.Store.ReleaseAsync(owned.Leadership!.Term, CancellationToken.None);
+                owned.Context.Node.Doubt();
                 await stuck.UntilDegradedAsync(
                     "the work of partition '0' has not ended, and may be waiting for the network");
 

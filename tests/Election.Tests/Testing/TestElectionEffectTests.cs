@@ -1,3 +1,4 @@
+using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;
 using AspireElection.Tests.Hosting;
@@ -15,7 +16,7 @@ public sealed class TestElectionEffectTests : SimulatedHostTests
         await using var replica = await new Replica("a", test, election => election
             .AddMigrations<IServiceProvider>((_, _) => World.DelayAsync(TimeSpan.FromSeconds(1)))
             .AddLeaderJob("seed", JobSchedule.Once("v1"), (_, _) => World.DelayAsync(TimeSpan.FromSeconds(0.1)))
-            .AddHostedService(_ => service)
+            .AddHostedService(_ => service, Declarations.EndsItsWork)
             .AddJob("cleanup", JobSchedule.Cron("0 2 * * *"), () => { })).StartAsync();
 
         await test.LeadAsync(replica.Node);

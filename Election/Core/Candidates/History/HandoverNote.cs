@@ -26,6 +26,10 @@ internal sealed record HandoverNote(long Term, string Node, string Reason, DateT
     /// </summary>
     public const string EndKey = Key + "/end";
 
+    /// <summary>Whether the leader exits instead of releasing its lease, which a follower sees as a failure.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Exits { get; init; }
+
     /// <summary>
     /// Returns the handover note of the latest term, preferring the one that includes the drain time.
     /// </summary>

@@ -54,7 +54,7 @@ internal sealed class TermRecorder(
             // During an outage, this node may have missed later terms than the one that it observed.
             var sawFailover =
                 leadership.Succession is { FailoverReason: not null, MayBeHandover: false, FollowsOutage: false };
-            if (sawFailover)
+            if (sawFailover && !await HasAnnouncedExitAsync(reading))
                 LogFailoverInItsTrace(ObservedFacts.ToTransition());
 
             var facts = await reading;
@@ -84,6 +84,17 @@ internal sealed class TermRecorder(
         {
             ElectionLog.HistoryNotWritten(logger, leadership.Term.Election, leadership.Token, exception);
         }
+    }
+
+    /// <summary>Whether the previous leader has handed over by exiting. A slow store counts as false.</summary>
+    private async Task<bool> HasAnnouncedExitAsync(Task<TransitionFacts> reading)
+    {
+        await reading.CompletesWithinAsync(times.RetryPeriod, clock);
+        if (!reading.IsCompletedSuccessfully)
+            return false;
+
+        var note = (await reading).HandoverNote;
+        return note is { Exits: true } && note.Term == leadership.Succession.Previous?.Term;
     }
 
     private void LogFailoverInItsTrace(Transition transition)
@@ -199,7 +210,11 @@ internal sealed class TermRecorder(
             double? drained = _drainStart is { } drainStart
                 ? clock.GetElapsedTime(drainStart.Timestamp).TotalMilliseconds
                 : null;
-            _ = threads.Start(() => WriteNoteAsync(HandoverNote.EndKey, leadership.EndedBecause, drained));
+            _ = threads.Start(async () =>
+            {
+                using var whenWritten = new Undo(leadership.OnEndRecorded);
+                await WriteNoteAsync(HandoverNote.EndKey, leadership.EndedBecause, drained);
+            });
         }
     }
 
@@ -208,7 +223,10 @@ internal sealed class TermRecorder(
         leadership.Term.Candidate.NodeId,
         (reason ?? LossReason.Lost).ToString().ToLowerInvariant(),
         _drainStart?.At ?? leadership.EndedAt ?? clock.GetUtcNow(),
-        drained);
+        drained)
+    {
+        Exits = leadership.EndsWithProcess,
+    };
 
     private async Task WriteNoteAsync(string key, LossReason? reason, double? drained)
     {

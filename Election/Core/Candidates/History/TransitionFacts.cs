@@ -48,10 +48,11 @@ internal sealed record TransitionFacts(
             var release = ReleaseAfter(note, grant);
             // If the drain's duration is unknown, the release includes the drain, during which a node still led.
             var leaderlessRelease = note.DrainMs is null ? TimeSpan.Zero : release.GetValueOrDefault();
+            var hasSeenRelease = Succession.Previous is not null && !note.Exits;
             return transition with
             {
                 Reason = note.Reason,
-                LeaderlessMs = Succession.Previous is null ? LeaderlessSince(note) : Rounded(grant + leaderlessRelease),
+                LeaderlessMs = hasSeenRelease ? Rounded(grant + leaderlessRelease) : LeaderlessSince(note),
                 Steps = [.. Drain(note), .. Release(release), Step("grant", grant), .. AfterGrant()],
             };
         }
@@ -79,6 +80,7 @@ internal sealed record TransitionFacts(
     private bool WasCompleted(HandoverNote note, string? failoverReason) => failoverReason switch
     {
         null => true,
+        _ when note.Exits => true,
         "died" when note.DrainMs is not null => true,
         _ => Succession.MayBeHandover,
     };

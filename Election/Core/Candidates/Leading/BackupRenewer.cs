@@ -15,8 +15,7 @@ namespace AspireElection;
 /// </remarks>
 /// <param name="main">The context of the main election.</param>
 /// <param name="starvationLimit">See <see cref="ElectionOptions.StarvationLimit"/>.</param>
-/// <param name="hostStopping">Canceled when shutdown is requested, even if a full pool delays the shutdown.</param>
-internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLimit, CancellationToken hostStopping)
+internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLimit)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<LeaderLoop> _terms = [];
@@ -152,13 +151,18 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     {
         // Only current terms count, so work that has outlived its term protects nothing.
         var isBusy = current.Exists(term => main.Threads.IsExecuting(term.Leadership.PoolUsage));
-        if (!isBusy || hostStopping.IsCancellationRequested)
+        if (!isBusy)
             return [];
 
         // A term that has not started has no work to lose, and another node can start it sooner.
-        var late = current.FindAll(term => term.HasStarted && !term.IsResigning && IsLate(term));
+        var late = current.FindAll(term => term.HasStarted && IsLate(term));
         if (late.RemoveAll(HasReachedLimit) > 0)
             Volatile.Write(ref _limitReachedAt, Clock.GetTimestamp());
+
+        // The host's shutdown waits for the pool, which stays full until the work is canceled.
+        if (main.Host.IsRequested)
+            late.ForEach(term => term.Resign(LossReason.Stopped));
+
         return late;
     }
 

@@ -3,58 +3,101 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>The leader work of one term: its tasks, and the limit on their drain.</summary>
+/// <summary>The leader work of one term: its tasks, and how long a handover waits for them.</summary>
 /// <param name="context">The candidate's context.</param>
 /// <param name="leadership">The term.</param>
-/// <param name="workload">Describes work that overruns the drain limit.</param>
 /// <param name="wake">Set when draining work has finished.</param>
-internal sealed class LeaderTasks(
-    ElectionContext context, Leadership leadership, ICandidateWorkload workload, WakeSignal wake)
+internal sealed class LeaderTasks(ElectionContext context, Leadership leadership, WakeSignal wake)
 {
     private Task _tasks = Task.CompletedTask;
-    private long? _drainEndsAt;
+    private long? _drainStartedAt;
 
     public bool IsCompleted => _tasks.IsCompleted;
 
     /// <summary>Whether the leader work has finished and no caller still holds the leadership.</summary>
-    public bool IsDrained => IsCompleted && !leadership.IsHeld;
+    public bool IsDrained => IsCompleted && !leadership.IsHeld && Running.Count == 0;
 
     /// <summary>Whether <see cref="ReportOverrun"/> has found work beyond the drain limit.</summary>
     public bool HasOverrun { get; private set; }
 
+    /// <summary>The application's code that is still running, also that of earlier terms.</summary>
+    public IReadOnlyList<RunningCode.Call> Running => context.CodeIfAny?.Calls ?? [];
+
+    /// <summary>The timestamp at which the drain limit ends.</summary>
+    public long DrainEndsAt => AfterStop(DrainLimit);
+
+    /// <summary>The timestamp until which a handover waits for the work that remains.</summary>
+    /// <remarks>
+    /// Only the application's code holds the lease beyond the drain limit. A result that the store does not accept is
+    /// no reason to end the process, and neither is a leadership that its caller never disposes.
+    /// </remarks>
+    public long HandoverDeadline
+    {
+        get
+        {
+            var running = Running;
+            if (running.Any(call => call.Kind == CodeKind.FinishingRun))
+                return AfterStop(DrainLimit + context.HangLimit);
+
+            if (running.Count > 0)
+                return AfterStop(context.HangLimit);
+
+            if (IsCompleted || context.CodeIfAny is not { } code)
+                return DrainEndsAt;
+
+            return Math.Max(DrainEndsAt, code.LastEndedAt + DrainLimit.ToTicksOf(context.Clock));
+        }
+    }
+
+    private TimeSpan DrainLimit => context.Times.DrainLimit;
+
     public void Start(IReadOnlyList<Func<Leadership, Task>> whileLeading) =>
         _tasks = context.Threads.Start(() => RunAllAsync(whileLeading));
 
-    /// <summary>Returns the timestamp at which the drain limit ends. It counts from the first call.</summary>
-    public long StartDrain()
+    /// <summary>Starts the limits of the drain. They count from the first call.</summary>
+    public void StartDrain()
     {
-        _ = _tasks.ContinueWith(
-            static (_, signal) => ((WakeSignal)signal!).Set(),
-            wake,
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
-        _drainEndsAt ??= context.Clock.After(context.Times.DrainLimit);
-        return _drainEndsAt.Value;
+        if (_drainStartedAt is not null)
+            return;
+
+        _drainStartedAt = context.Clock.GetTimestamp();
+        WakeAfter(_tasks);
+        foreach (var call in Running)
+            WakeAfter(call.Ended);
     }
 
     /// <summary>Logs once that the work has outlasted the drain limit, if it has.</summary>
     public void ReportOverrun()
     {
-        if (HasOverrun || IsDrained)
-            return;
-
-        if (context.Clock.GetTimestamp() < _drainEndsAt)
+        if (HasOverrun || IsDrained || context.Clock.GetTimestamp() < DrainEndsAt)
             return;
 
         HasOverrun = true;
-        ElectionLog.WorkOutlivesTerm(
-            context.Logger,
-            leadership.Term.Election,
-            leadership.Token,
-            context.Times.DrainLimit.TotalSeconds,
-            workload.DescribeRunningWork());
+        var work = context.Code.DescribeRemaining(leadership);
+        _ = context.Threads.StartReport(() => ElectionLog.WorkOutlivesTerm(
+            context.Logger, leadership.Term.Election, leadership.Token, DrainLimit.TotalSeconds, work));
     }
+
+    /// <summary>
+    /// After a lost lease, ends the process if a service or a function does not stop. A job is left to finish, because
+    /// one that makes the lease expire would otherwise never complete.
+    /// </summary>
+    public async Task ExitIfLoopsHangAsync()
+    {
+        var loops = Running.Where(call => call.Kind == CodeKind.Loop).ToList();
+        var limit = context.Clock.Until(AfterStop(context.HangLimit)).ForTimer();
+        if (!await Task.WhenAll(loops.Select(call => call.Ended)).CompletesWithinAsync(limit, context.Clock))
+            context.Exit.BeginForHung(loops.Where(call => !call.Ended.IsCompleted));
+    }
+
+    private long AfterStop(TimeSpan duration) => _drainStartedAt!.Value + duration.ToTicksOf(context.Clock);
+
+    private void WakeAfter(Task task) => _ = task.ContinueWith(
+        static (_, signal) => ((WakeSignal)signal!).Set(),
+        wake,
+        CancellationToken.None,
+        TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
 
     /// <summary>
     /// Starts each leader work function separately. Otherwise one that throws or blocks before its first await would

@@ -50,10 +50,20 @@ internal static partial class ElectionLog
 
     [LoggerMessage(WorkOutlivesTermId, LogLevel.Warning,
         "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
-        + "It may overlap with the next leader, and only writes that carry the fencing token are refused. "
         + "If it is not waiting for the network, check that it observes its cancellation token, or raise DrainLimit")]
     public static partial void WorkOutlivesTerm(
         ILogger logger, string election, long term, double seconds, string work);
+
+    [LoggerMessage(163, LogLevel.Error,
+        "Election '{Election}': {Work} is still running {Seconds:0.#} s after it was canceled, so the host stops with "
+        + "exit code 1. Make it observe its cancellation token, or raise HostOptions.ShutdownTimeout")]
+    public static partial void WorkHangs(ILogger logger, string election, string work, double seconds);
+
+    [LoggerMessage(164, LogLevel.Error,
+        "Election '{Election}': only the exit of the process can end {Work}, but {Obstacle}. The node gives up the "
+        + "lease, so that work may overlap with the next leader's. Add the election to a host, and start that with "
+        + "RunAsync")]
+    public static partial void ExitFailed(ILogger logger, string election, string work, string obstacle);
 
     [LoggerMessage(10, LogLevel.Error, "Election '{Election}': the leader's work failed in term {Term}")]
     public static partial void WorkFailed(ILogger logger, string election, long term, Exception exception);

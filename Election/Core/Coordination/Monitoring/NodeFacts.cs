@@ -145,8 +145,8 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
 
     private string? ExplainWait(WorkSlot slot, Leadership leadership) => Workload switch
     {
-        _ when leadership.StopReason is not null => "its leader is stopping, and waits for " +
-            ((ICandidateWorkload)controller).DescribeRunningWork(),
+        _ when leadership.StopReason is not null =>
+            $"its leader is stopping, and waits for {node.Context.Code.DescribeRemaining(leadership)}",
         { Migrator.State: MigrationState.Pending } => "the migrations have not succeeded",
         { Leader.IsPlanned: false } => "the job states cannot be read",
         _ when slot.Current is SupervisedService { Instance: not null } => SlowStart,

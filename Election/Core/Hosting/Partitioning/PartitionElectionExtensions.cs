@@ -25,7 +25,7 @@ public static class PartitionElectionExtensions
     /// The partitions are spread evenly over the nodes, and each has one owner at a time.
     /// </summary>
     /// <remarks>
-    /// An instance is stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next owner starts
+    /// An instance is stopped and disposed before the next owner starts
     /// one. An instance that throws is restarted as <see cref="PartitionOptions.Retry"/> specifies.
     /// </remarks>
     /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
@@ -47,7 +47,7 @@ public static class PartitionElectionExtensions
     /// The partitions are spread evenly over the nodes, and each has one owner at a time.
     /// </summary>
     /// <remarks>
-    /// An instance is stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next owner starts
+    /// An instance is stopped and disposed before the next owner starts
     /// one. An instance that throws is restarted as <see cref="PartitionOptions.Retry"/> specifies.
     /// </remarks>
     /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
@@ -218,7 +218,13 @@ public static class PartitionElectionExtensions
     private static ElectionBuilder AddService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure) =>
         Add(builder, null, count, keys, configure, options =>
-            builder.Describe<TService>(options.Name) with { IgnoresSingleton = true, Retry = options.Retry });
+            builder.Describe<TService>(options.Name) with
+            {
+                IgnoresSingleton = true,
+                Retry = options.Retry,
+                // Partitions move too often for each move to end the process.
+                StartsOncePerProcess = false,
+            });
 
     private static ElectionBuilder AddJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)

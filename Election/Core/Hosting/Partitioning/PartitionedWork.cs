@@ -88,7 +88,7 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
         WorkDefinition work;
         if (job is null)
         {
-            work = registration.Service!.Define(services, candidate);
+            work = registration.Service!.Define(services);
         }
         else
         {

@@ -42,6 +42,10 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ReturnedAt { get; init => field = JobState.NullIfImplausible(value); }
 
+    /// <summary>Whether the leader's process exits when this service, which is still running, is stopped.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool EndsProcess { get; init; }
+
     /// <inheritdoc cref="JobPlan.Current"/>
     [JsonPropertyName("unfinished")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

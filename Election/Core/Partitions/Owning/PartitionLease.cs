@@ -70,6 +70,7 @@ internal sealed class PartitionLease
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.Context.Backup = service.Context.Backup;
+        Candidate.Context.Host = service.Context.Host;
         Candidate.AddWork(RunTermAsync);
         SetIntent(LeaseIntent.Observe);
         Candidate.Lifetime.TryStart();

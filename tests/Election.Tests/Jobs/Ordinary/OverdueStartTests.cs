@@ -167,7 +167,7 @@ public sealed class OverdueStartTests
                 () => slow.Node.WaitForJobAsync("import", limit.Token));
 
             var stopped = slow.Node.StopAsync();
-            await cluster.DelayAsync(30);
+            await cluster.DelayAsync(31);
 
             Assert.True(stopped.IsCompletedSuccessfully);
         })).WaitAsync(TimeSpan.FromMinutes(2));

@@ -44,7 +44,7 @@ public abstract class SuccessorFacts : DedicatedServerFacts
     protected void AddService(ElectionBuilder election)
     {
         election.Services.AddSingleton(Serving);
-        election.AddHostedService<IdleService>();
+        election.AddHostedService<IdleService>(options => options.StartsOncePerProcess = false);
     }
 
     /// <summary>Creates a schema, and returns a connection string whose tables are in it.</summary>

@@ -34,19 +34,14 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
         var run = StartRun(Writer, held);
         try
         {
-            var until = node.Plan.Work == WorkStyle.IgnoresCancellation ? held.Lost : held.Resigning;
-            while (!until.IsCancellationRequested)
-            {
-                _ = SendAsync(held, "value");
-                await PauseAsync(plan.LeaseDuration / 5, until);
-            }
-
+            await WriteUntilAsync(held, held.Resigning);
             switch (node.Plan.Work)
             {
                 case WorkStyle.DrainsSlowly:
                     await PauseAsync(plan.DrainLimit * random.Between(0.2, 1.5), held.Lost);
                     break;
                 case WorkStyle.IgnoresCancellation:
+                    await WriteBeyondDrainLimitAsync(held);
                     await PauseAsync(plan.LeaseDuration * random.Between(0.1, 2.0), CancellationToken.None);
                     break;
                 case WorkStyle.Throws:
@@ -57,6 +52,22 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
         {
             Running.Remove(run);
         }
+    }
+
+    private async Task WriteUntilAsync(Leadership held, CancellationToken until)
+    {
+        while (!until.IsCancellationRequested)
+        {
+            _ = SendAsync(held, "value");
+            await PauseAsync(plan.LeaseDuration / 5, until);
+        }
+    }
+
+    private async Task WriteBeyondDrainLimitAsync(Leadership held)
+    {
+        using var limit = new CancellationTokenSource(plan.DrainLimit, _host.Clock);
+        using var until = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, held.Lost);
+        await WriteUntilAsync(held, until.Token);
     }
 
     private async Task<JobOutcome> MigrateAsync(JobContext context, CancellationToken stopping)

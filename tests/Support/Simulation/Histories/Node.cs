@@ -236,7 +236,7 @@ internal sealed class Node
         host.Threads.IsBusy = () => _history.ActiveFaults.Exists(f => f.Kind == FaultKind.BusyPool);
         var busyStore = new BusyPoolStore(store, host.Clock, host.Threads.IsBusy);
         var candidate = new Candidate(Election, busyStore, options, null, runtime);
-        candidate.Context.Backup = new BackupRenewer(candidate.Context, options.StarvationLimit, hostStopping: default);
+        candidate.Context.Backup = new BackupRenewer(candidate.Context, options.StarvationLimit);
         return candidate;
     }
 

@@ -150,7 +150,9 @@ internal static class CoreMutants
         new(
             "no release on shutdown",
             "a canceled token also cancels the release, so the successor must wait for the expiry",
-            new Edit(LeaderLoop, "&& _isReleasing)", "&& _isReleasing && reason != LossReason.Stopped)")),
+            new Edit(LeaderLoop, "if (hasSteppedDown)", "if (hasSteppedDown && reason != LossReason.Stopped)")),
+        new("lease released at the drain limit", "the successor starts beside slow work",
+            new Edit(LeaderLoop, "_work.HasOverrun ? _work.HandoverDeadline : _work.DrainEndsAt", "_work.DrainEndsAt")),
 
         // Campaigns.
         new("the first error ends the campaign", "the node silently stops campaigning",

@@ -1,10 +1,12 @@
 namespace AspireElection.Tests.Histories;
 
 /// <summary>
-/// A leader that resigns gracefully releases the lease only after its work has finished or the drain limit has elapsed.
+/// A node releases a lease only after all of its work has ended, also that of earlier terms. A candidate without a host
+/// cannot end its process, so it gives up on work that is still running after 30 s.
 /// </summary>
 internal sealed class ReleaseWaitsForDrain(History history) : Checker(history)
 {
+    private static readonly TimeSpan s_hangLimit = TimeSpan.FromSeconds(30);
     private static readonly long s_slack = TimeSpan.FromMilliseconds(20).Ticks;
 
     private readonly Dictionary<Leadership, long> _signaledAt = [];
@@ -22,11 +24,11 @@ internal sealed class ReleaseWaitsForDrain(History history) : Checker(history)
     {
         if (History.Periods.FindLast(r => r.Token == token) is not { } period || period.Node.Host != period.Host)
             return;
-        var running = period.Node.Work!.Running.Find(r => r.Leadership == period.Leadership);
+        var running = period.Node.Work!.Running.FirstOrDefault();
         if (running is null)
             return;
-        var limit = period.Host.Clock.InTrueTime(History.Plan.DrainLimit.Ticks) - s_slack;
+        var limit = period.Host.Clock.InTrueTime(s_hangLimit.Ticks) - s_slack;
         if (!_signaledAt.TryGetValue(period.Leadership, out var signaledAt) || Now - signaledAt < limit)
-            Fail($"node {period.Node.Index} released term {token} while {running.Name} still had time to drain");
+            Fail($"node {period.Node.Index} released term {token} while {running.Name} was still running");
     }
 }

@@ -1,0 +1,17 @@
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The log events of services whose work may outlive their stop.</summary>
+internal static partial class ServiceLog
+{
+    [LoggerMessage(54, LogLevel.Error,
+        "Election '{Election}': service '{Job}' has ended and {Cause}, so the host stops with exit code 1")]
+    public static partial void ServiceSpent(ILogger logger, string election, string job, string cause);
+
+    [LoggerMessage(165, LogLevel.Warning,
+        "Election '{Election}': service '{Job}' has no running ExecuteAsync, so the end of its work cannot be seen, " +
+        "and a deployed process exits when the service is stopped. If it ends every timer, subscription and task " +
+        "that it has started, add it with 'options => options.StartsOncePerProcess = false'")]
+    public static partial void ReturnedUndeclared(ILogger logger, string election, string job);
+}
