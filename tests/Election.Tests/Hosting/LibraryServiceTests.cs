@@ -1,5 +1,4 @@
 using AspireElection.Hosting;
-using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,6 +1,5 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Jobs.Ordinary;
-using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -158,9 +156,9 @@ public sealed class SlowWorkTests : ExitTests
             var node = context.Services.GetElection(Replica.Election);
             await (command switch
             {
-                "resign" => node.ResignAsync(),
+                "resign" => node.ResignAsync(CancellationToken.None),
                 "dispose" => context.Leadership.DisposeAsync().AsTask(),
-                "stop" => node.StopAsync(),
+                "stop" => node.StopAsync(CancellationToken.None),
                 _ => context.Services.GetRequiredService<IHost>().StopAsync(CancellationToken.None),
             });
         }));
