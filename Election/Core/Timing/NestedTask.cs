@@ -8,8 +8,6 @@ namespace AspireElection.Timing;
 /// </summary>
 internal static class NestedTask
 {
-    private static readonly PropertyInfo Result = typeof(Task<>).GetProperty(nameof(Task<>.Result))!;
-
     /// <summary>Waits for a task and those inside it, and returns the innermost one, which has succeeded.</summary>
     public static async Task<Task> AwaitAsync(Task task)
     {
@@ -44,8 +42,12 @@ internal static class NestedTask
                 continue;
 
             var result = type.GenericTypeArguments[0];
-            var hasTasks = result.IsAssignableTo(typeof(Task)) || result.IsAssignableTo(typeof(Task[]));
-            return hasTasks ? ((PropertyInfo)type.GetMemberWithSameMetadataDefinitionAs(Result)).GetValue(task) : null;
+            if (!result.IsAssignableTo(typeof(Task)) && !result.IsAssignableTo(typeof(Task[])))
+                return null;
+
+            // The trimmer keeps the property of the definition, but cannot see a lookup on the constructed type.
+            var property = typeof(Task<>).GetProperty(nameof(Task<>.Result))!;
+            return ((PropertyInfo)type.GetMemberWithSameMetadataDefinitionAs(property)).GetValue(task);
         }
 
         return null;
