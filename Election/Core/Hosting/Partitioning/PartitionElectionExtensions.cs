@@ -167,7 +167,7 @@ public static class PartitionElectionExtensions
             configure);
 
     /// <summary>
-    /// Adds a function that returns a <see cref="JobOutcome"/>, and runs on a schedule once for each numbered partition,
+    /// Adds a function that returns a <see cref="JobOutcome"/>, and runs on a schedule once for each fixed partition,
     /// on that partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
     /// </summary>
     /// <param name="builder">The election.</param>
