@@ -85,7 +85,8 @@ internal static class BusyCommand
                     "tenants",
                     JobSchedule.Once("1"),
                     work.Runs,
-                    (context, token) => work.RunAsync(context.Partition!.Key, token));
+                    (context, token) => work.RunAsync(context.Partition!.Key, token),
+                    options => options.MaxConcurrentRuns = work.Runs);
                 break;
         }
     }
