@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Wire;
 
 namespace AspireElection.Stores.Quorum.StateMachine;
 
-/// <summary>A ledger write, append or deletion that the leader proposes. Its term is that of its Raft log entry.</summary>
+/// <summary>A change of the ledger that the leader proposes. Its term is that of its Raft log entry.</summary>
 /// <param name="Key">The key of the value, or the name of the ledger log.</param>
 /// <param name="Text">The value to write, or the entry to append.</param>
 /// <param name="Keep">For an append, how many entries to retain; null for a write.</param>

@@ -47,7 +47,7 @@ public sealed class UntrustedInputTests : PageTestBase
             "n1 has led", ">whole</a>", ">bare</a>", ">odd</a>", ">tomorrow</th>", @"on\u001b[2Jce now",
             @"line next\u202e");
         Assert.Contains("Members <span class=\"count\">2</span>", page, StringComparison.Ordinal);
-        Assert.Matches("odd</a> failed and is overdue and tomorrow stopped sending heartbeats", page);
+        Assert.Matches("empty</a> and <a[^>]*>odd</a> failed and tomorrow stopped sending heartbeats", page);
         var jobPage = await dashboard.Http.GetStringAsync($"/job?election={Election}&job=odd");
         Assert.All([@"\u202eevil", "line&#xA;next\\u202e", @"n\u0007"], text => Assert.Contains(text, jobPage));
         page += jobPage;

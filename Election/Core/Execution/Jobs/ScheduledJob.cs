@@ -280,7 +280,7 @@ internal sealed class ScheduledJob : ActiveWork
         var now = Term.Clock.GetUtcNow();
         var closed = Plan.Closed;
         Plan = Plan with { Closed = [] };
-        _journal.Update(AddHealth(PlanConverter.Save(Plan), now), closed, now);
+        _journal.Update(PlanHealth.Save(Plan, _job, now) with { FirstTerm = _firstTerm }, closed, now);
         _reporter.Report(closed, now);
         var request = Plan.Requests.Known;
         var unstarted = closed.Where(run => run.NeedsEntry)
@@ -290,28 +290,5 @@ internal sealed class ScheduledJob : ActiveWork
             var latest = runs.Max(each => each.Run.Time);
             ReportEnd(runs.Key.Outcome, request: runs.Key.IsRequest ? request : 0, scheduledTime: latest);
         }
-    }
-
-    /// <summary>Adds what readers need to judge the job's health without its configuration.</summary>
-    private SavedPlan AddHealth(SavedPlan saved, DateTimeOffset now)
-    {
-        var timeLimit = _job.Policy.TimeLimit;
-        var isLimited = Plan.LastRun >= saved.DueSince && saved.FirstAttemptUntil - Plan.LastRun > timeLimit;
-        var hasMissedWindow = Plan is { Schedule.StartWindow: not null, Current.State: RunState.Missed } &&
-            saved is { DueSince: not null, FirstAttemptUntil: null };
-        var outcomes = Plan.Failures.ToOutcomes(_job.Policy) with
-        {
-            AreTolerated = _job.Override.GracePeriod is not null && !Plan.Schedule.IsManual,
-        };
-        return saved with
-        {
-            FirstAttemptUntil = isLimited ? Plan.LastRun + timeLimit : saved.FirstAttemptUntil,
-            FirstTerm = _firstTerm,
-            IsFailing = WorkHealth.KeepsFailing(outcomes),
-            // No retry follows a missed window, so there is nothing to wait for.
-            GracePeriod = hasMissedWindow
-                ? _job.Override.GracePeriod ?? TimeSpan.Zero
-                : _job.GetGracePeriod(saved.Scheduled ?? now),
-        };
     }
 }
