@@ -13,6 +13,9 @@ namespace AspireElection.Testing;
 internal sealed class TestPlans(
     IElectionStore store, TimeProvider clock, Func<Candidate, CancellationToken, Task> loseAsync)
 {
+    /// <summary>A test may block a run-once job on purpose, to check that it holds back other work.</summary>
+    public static readonly TimeSpan MaxWaitForOnceJob = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
     private static readonly CandidateId Writer = new("test", "test");
 
@@ -36,7 +39,7 @@ internal sealed class TestPlans(
             if (!owns)
                 return;
             await WriteAsync(node, key, node.Service.Self, peers, cancellationToken);
-            var heldBackUntil = clock.After(TestElection.MaxWaitForOnceJob);
+            var heldBackUntil = clock.After(MaxWaitForOnceJob);
             await UntilAsync(
                 () => HasStarted(node, key) || (IsHeldBack(node, key) && clock.GetTimestamp() > heldBackUntil),
                 cancellationToken);
