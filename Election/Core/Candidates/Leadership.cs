@@ -95,6 +95,10 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// Gets a token that is canceled when the leadership has ended and another node may be the leader. The candidate's
     /// state is updated first. The cancellation does not wait for logs, telemetry or callbacks.
     /// </summary>
+    /// <remarks>
+    /// If work outlasts <see cref="ElectionOptions.DrainLimit"/> in a handover, the token is canceled at that limit,
+    /// and the node keeps its lease until the work has ended.
+    /// </remarks>
     public CancellationToken Lost => _lost.Token;
 
     /// <summary>
@@ -217,6 +221,9 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         _resigning.Cancel(_threads);
         _stopping.Cancel(_threads);
     }
+
+    /// <summary>Cancels <see cref="Lost"/> ahead of the end, which waits for work that may observe only that.</summary>
+    internal void SignalOverrun() => _lost.Cancel(_threads);
 
     /// <summary>
     /// Ends the leadership: updates the state, cancels the work, and then reports. Only the first call has an effect

@@ -54,7 +54,7 @@ public sealed class ResignTests
         });
 
     [Fact]
-    public void A_candidate_without_a_host_gives_up_on_work_that_hangs_after_30_s() => SimulatedWorld.Run(async world =>
+    public void Work_that_observes_only_the_loss_is_canceled_at_the_drain_limit() => SimulatedWorld.Run(async world =>
     {
         var canceledAt = 0L;
         var (leader, _) = await new Nodes(world).LeaderAsync("node-1", o =>
@@ -68,7 +68,19 @@ public sealed class ResignTests
         });
         var signaledAt = world.Clock.Now;
         await leader.ResignAsync();
-        Assert.Equal(TimeSpan.FromSeconds(30), TimeSpan.FromTicks(canceledAt - signaledAt));
+        Assert.Equal(TimeSpan.FromSeconds(4), TimeSpan.FromTicks(canceledAt - signaledAt));
+    });
+
+    [Fact]
+    public void A_candidate_without_a_host_gives_up_on_work_that_hangs_after_30_s() => SimulatedWorld.Run(async world =>
+    {
+        var (leader, _) = await new Nodes(world).LeaderAsync(
+            "node-1", options => options.WhileLeading.Add(_ => new TaskCompletionSource().Task));
+        var signaledAt = world.Clock.Now;
+
+        await leader.ResignAsync();
+
+        Assert.Equal(TimeSpan.FromSeconds(30), TimeSpan.FromTicks(world.Clock.Now - signaledAt));
     });
 
     [Fact]

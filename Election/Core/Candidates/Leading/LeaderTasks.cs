@@ -66,7 +66,7 @@ internal sealed class LeaderTasks(ElectionContext context, Leadership leadership
             WakeAfter(call.Ended);
     }
 
-    /// <summary>Logs once that the work has outlasted the drain limit, if it has.</summary>
+    /// <summary>Signals and logs once that the work has outlasted the drain limit, if it has.</summary>
     public void ReportOverrun()
     {
         if (HasOverrun || IsDrained || context.Clock.GetTimestamp() < DrainEndsAt)
@@ -74,6 +74,9 @@ internal sealed class LeaderTasks(ElectionContext context, Leadership leadership
 
         HasOverrun = true;
         var work = context.Code.DescribeRemaining(leadership);
+        if (Running.Count > 0)
+            leadership.SignalOverrun();
+
         _ = context.Threads.StartReport(() => ElectionLog.WorkOutlivesTerm(
             context.Logger, leadership.Term.Election, leadership.Token, DrainLimit.TotalSeconds, work));
     }

@@ -3,11 +3,11 @@ namespace AspireElection.Jobs;
 /// <summary>A job that runs only on the leader of an election.</summary>
 /// <remarks>
 /// The token passed to <see cref="RunAsync"/> is canceled when the leader resigns, stops or loses its lease. The job
-/// must then end within <see cref="ElectionOptions.DrainLimit"/>.
+/// should then end within <see cref="ElectionOptions.DrainLimit"/>, because a handover waits for it.
 /// <para>
-/// A run that ends after that is interrupted and repeated, whether it throws an
-/// <see cref="OperationCanceledException"/> or returns. Only a run that has stopped its own host keeps its result. See
-/// also <see cref="JobRetry.FinishOnHandover"/> and <see cref="JobRetry.TimeLimit"/>.
+/// A run that ends after the cancellation is interrupted and repeated, whether it throws an
+/// <see cref="OperationCanceledException"/> or returns. Only a run that has itself resigned or stopped its host keeps
+/// its result. See also <see cref="JobRetry.FinishOnHandover"/> and <see cref="JobRetry.TimeLimit"/>.
 /// </para>
 /// <para>
 /// Once <see cref="Leadership.Lost"/> is canceled, another node may already be the leader, so every write should carry

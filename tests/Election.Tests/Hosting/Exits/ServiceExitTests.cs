@@ -179,9 +179,10 @@ public sealed class ServiceExitTests : ExitTests
     public void A_build_whose_awaited_job_failed_preempts_again_only_if_the_leader_survives_that(
         bool? startsOnce, bool preemptsAgain) => RunNodes(async () =>
     {
-        await RunAsync("a", election => AddSubscriber(election, "a", startsOnce));
-        var second = await RunAsync("b", election => AddSubscriber(election, "b", startsOnce));
-        await RunAsync("c", election => AddSubscriber(election, "c", startsOnce));
+        var loops = startsOnce == true;
+        await RunAsync("a", election => AddSubscriber(election, "a", startsOnce, loops));
+        var second = await RunAsync("b", election => AddSubscriber(election, "b", startsOnce, loops));
+        await RunAsync("c", election => AddSubscriber(election, "c", startsOnce, loops));
         var newBuild = Build("new", election => election.AddJob("backfill", JobSchedule.Once("v1"), () =>
         {
             Journal.Write("attempt");

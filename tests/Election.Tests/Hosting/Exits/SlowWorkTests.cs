@@ -1,6 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Jobs.Ordinary;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -88,6 +89,27 @@ public sealed class SlowWorkTests : ExitTests
         await DelayAsync(60);
 
         Assert.Equal((exits, exits ? 1 : 0), (HasStopped(leader), Environment.ExitCode));
+    });
+
+    [Fact]
+    public void Work_that_hangs_in_a_shutdown_leaves_the_other_services_time_to_stop() => RunNodes(async () =>
+    {
+        var leader = await RunAsync("a", election =>
+        {
+            election.Services.AddHostedService(_ => new Worker(async stopping =>
+            {
+                await SimulatedWorld.CancelledAsync(stopping);
+                Journal.Write("the web server stops");
+            }));
+            Add(election, "job", "a");
+        });
+        var follower = await RunAsync("b", _ => { });
+
+        var stop = leader.Host.StopAsync();
+        await DelayAsync(20);
+
+        Assert.Contains("the web server stops", Journal.Lines);
+        Assert.Equal((false, false), (stop.IsCompleted, follower.Node.IsLeader));
     });
 
     [Fact]

@@ -119,7 +119,7 @@ internal static class CoreMutants
 
         // The end of a term.
         new("the loss is not signaled", "the Lost token is never canceled, so work overlaps with the next leader's",
-            new Edit(Leadership, "_lost.Cancel(_threads);", string.Empty)),
+            new Edit(Leadership, "SignalStop(reason); _lost.Cancel(_threads);", "SignalStop(reason);")),
         new(
             "the trust window's deadline is not watched",
             "the expiry is detected only when a caller checks for it or a renewal returns",
