@@ -76,9 +76,11 @@ public sealed class ResignTests
     {
         var (leader, _) = await new Nodes(world).LeaderAsync(
             "node-1", options => options.WhileLeading.Add(_ => new TaskCompletionSource().Task));
+        var held = leader.Leadership!;
         var signaledAt = world.Clock.Now;
 
-        await leader.ResignAsync();
+        _ = leader.ResignAsync();
+        await held.EndNotified;
 
         Assert.Equal(TimeSpan.FromSeconds(30), TimeSpan.FromTicks(world.Clock.Now - signaledAt));
     });

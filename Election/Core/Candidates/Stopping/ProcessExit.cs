@@ -24,9 +24,12 @@ internal sealed class ProcessExit(ElectionContext context, CandidateLoop loop)
     private TaskCompletionSource<bool>? _attempt;
     private Task _keeping = Task.CompletedTask;
 
+    /// <summary>Whether the host is expected to stop, or has stopped.</summary>
+    public bool IsUnderWay => IsPending(Volatile.Read(ref _attempt));
+
     /// <summary>Whether a lease must not be released, because the process is to exit first.</summary>
     /// <remarks>A store inside the process has no candidate that could outlive it.</remarks>
-    public bool KeepsLease => IsPending(Volatile.Read(ref _attempt)) && !IsStoreInProcess;
+    public bool KeepsLease => IsUnderWay && !IsStoreInProcess;
 
     public bool IsStoreInProcess => StoreCapabilities.Of(context.Store).LeaseEndsWithProcess;
 

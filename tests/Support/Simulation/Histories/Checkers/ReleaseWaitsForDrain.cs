@@ -24,7 +24,8 @@ internal sealed class ReleaseWaitsForDrain(History history) : Checker(history)
     {
         if (History.Periods.FindLast(r => r.Token == token) is not { } period || period.Node.Host != period.Host)
             return;
-        var running = period.Node.Work!.Running.FirstOrDefault();
+        // A release that was delayed can arrive during a later term, which it does not end.
+        var running = period.Node.Work!.Running.Find(run => run.Leadership.StartedAt <= period.Leadership.StartedAt);
         if (running is null)
             return;
         var limit = period.Host.Clock.InTrueTime(s_hangLimit.Ticks) - s_slack;
