@@ -209,7 +209,7 @@ public sealed class ServiceExitTests : ExitTests
             }),
             options => options.StartsOncePerProcess = startsOnce);
 
-    /// <summary>Stands for a web server that takes longer than a lease duration to finish its requests.</summary>
+    /// <summary>Imitates a web server that takes longer than a lease duration to finish its requests.</summary>
     private sealed class SlowServer(Func<double, Task> delay) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
