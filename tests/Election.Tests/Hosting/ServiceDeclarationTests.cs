@@ -9,7 +9,7 @@ public sealed class ServiceDeclarationTests : SimulatedHostTests
 {
     [Theory]
     [InlineData("class", "'Timer'", "to AddHostedService.")]
-    [InlineData("module", "'Timer'", "to AddHostedServices.")]
+    [InlineData("module", "'Timer' (AspireElection.Tests.Hosting.", "to AddHostedServices.")]
     [InlineData("untyped factory", "'ServiceDeclarationTests'", "to AddHostedServices.")]
     public void A_service_that_is_not_known_to_be_a_BackgroundService_needs_a_declaration(
         string form, string name, string method) => Run(async () =>
