@@ -183,7 +183,9 @@ public sealed class OptionsConfigurationTests
         Save(standby: false);
         await Wait.UntilAsync(() => node.IsLeader, "the node leads again");
 
-        Assert.Contains("Election 'shop': this node is no longer on standby", log.Lines);
+        // The change is logged after it has taken effect.
+        await Wait.UntilAsync(
+            () => log.Lines.Contains("Election 'shop': this node is no longer on standby"), "the change is logged");
 
         void Save(bool standby)
         {
