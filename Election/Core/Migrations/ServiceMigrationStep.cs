@@ -1,5 +1,4 @@
 using AspireElection.Jobs;
-using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Migrations;

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AspireElection.Jobs;
 using AspireElection.Timing;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;

@@ -1,5 +1,3 @@
-using AspireElection.Timing;
-
 namespace AspireElection.Jobs;
 
 /// <summary>A job that was added as a function.</summary>

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace AspireElection.Timing;
+namespace AspireElection.Jobs;
 
 /// <summary>
 /// Awaits the tasks that the application's task has as its result. <c>StartNew</c> and <c>ContinueWith</c> return such
@@ -17,7 +17,7 @@ internal static class NestedTask
             case Task<ValueTask> outer:
                 await await outer;
                 return task;
-            case Task<ValueTask<Jobs.JobOutcome>> outer:
+            case Task<ValueTask<JobOutcome>> outer:
                 return await AwaitAsync((await outer).AsTask());
         }
 
