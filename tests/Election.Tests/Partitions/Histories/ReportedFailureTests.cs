@@ -68,7 +68,7 @@ public sealed class ReportedFailureTests
 
     /// <summary>Wolverine: the last node takes everything and falls over.</summary>
     [Fact]
-    public void The_last_node_keeps_to_its_maximum_and_reports_what_is_left_over() => Seeds.RunWithCrashes(
+    public void The_last_node_keeps_to_its_maximum_and_reports_what_is_left_over() => Seeds.Run(
         setup => setup with { Partitions = 6, MaxPerNode = 3 },
         cluster =>
         {
@@ -81,6 +81,21 @@ public sealed class ReportedFailureTests
                 map.Partitions.Count(partition => partition.Owner is null) == 3 && map.Problems.Count > 0,
                 Checkers.Scenario,
                 "the map does not show the partitions without an owner");
+        });
+
+    /// <summary>All leases expire in the outage, so the last node gets them before it can leave a queue.</summary>
+    [Fact]
+    public void A_node_keeps_to_its_maximum_although_many_leases_become_free_together() => Seeds.RunWithCrashes(
+        setup => setup with { Partitions = 12, MaxPerNode = 6 },
+        cluster =>
+        {
+            cluster.StartSettled(3);
+            cluster.Kill(0);
+            cluster.Kill(1);
+            cluster.Schedule(FaultKind.StoreHang, 0, duration: 1.5);
+            cluster.Run(1.5);
+            cluster.OutlastLostRequests();
+            cluster.Settle();
         });
 
     /// <summary>Wolverine: assigned but never started.</summary>

@@ -53,11 +53,11 @@ internal static class PartitionMutants
             "While_scaling_the_old_owner_drains_before_the_new_one_starts",
             Checkers.WorkEndsBeforeHandover,
             new("a handover does not wait for the service", "the new owner starts while the old one drains",
-                new Edit("Core/Candidates/Leading/LeaderTasks.cs", "IsDrained => IsCompleted &&", "IsDrained =>"),
+                new Edit("Core/Candidates/Leading/LeaderTasks.cs", "IsDrained => ", "IsDrained => true || "),
                 // Otherwise the simulated service would stop as soon as its term ends.
                 new Edit("Core/Candidates/Leadership.cs", "Lost => _lost.Token;", "Lost => CancellationToken.None;"))),
         InReportedFailureTests(
-            "The_last_node_keeps_to_its_maximum_and_reports_what_is_left_over",
+            "A_node_keeps_to_its_maximum_although_many_leases_become_free_together",
             Checkers.MaxPerNodeHolds,
             new("only the plan enforces the maximum", "a successor of several failed nodes inherits too much",
                 new Edit(LocalPartitions, "(ref _admitted) <= service.MaxPerNode", "(ref _admitted) > 0"))),
