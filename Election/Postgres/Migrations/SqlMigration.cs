@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using AspireElection.Migrations;
 
 namespace AspireElection.Jobs;
 
@@ -26,6 +27,7 @@ public sealed partial record SqlMigration(string File, string Sql)
             var text = Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal);
             if (HasNotRenamedMarker)
                 text = NotRenamedLine().Replace(text, "");
+            text = AllowMarker.Remove(text);
             return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
         }
     }
