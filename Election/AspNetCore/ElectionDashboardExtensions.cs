@@ -12,15 +12,15 @@ public static class ElectionDashboardExtensions
     /// without JavaScript.
     /// </summary>
     /// <remarks>
-    /// Without <c>RequireAuthorization</c> or a fallback policy, anyone can read the page, and a warning is logged
-    /// unless the environment is Development.
+    /// <c>RequireAuthorization</c> or <c>AllowAnonymous</c> decides who may read the page. Outside the Development
+    /// environment, a page that has neither requires <paramref name="policy"/>, or else the fallback policy. Without
+    /// any of these, it responds with 403.
     /// </remarks>
     /// <param name="app">The application to add the election page to.</param>
     /// <param name="pattern">The route prefix of the page. Default: <c>/election</c>.</param>
     /// <param name="policy">
     /// The authorization policy whose users may also give commands to jobs, make this node resign, and see stack frames
-    /// and who has paused a job. Default: null, which makes the page read-only. This policy does not restrict who can
-    /// read the page.
+    /// and who has paused a job. Default: null, which makes the page read-only.
     /// </param>
     /// <exception cref="InvalidOperationException">No election is registered with the host.</exception>
     public static RouteGroupBuilder MapElectionDashboard(
@@ -47,7 +47,7 @@ public static class ElectionDashboardExtensions
         };
         var page = app.MapPage(
             pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));
-        page.WarnIfOpen(app.ServiceProvider);
+        page.RestrictReaders(policy, app.ServiceProvider);
         // The prefix of an enclosing group is known only when the endpoints are built.
         var path = app.ServiceProvider.GetService<ElectionPagePath>();
         path?.Add(app is RouteGroupBuilder ? null : pattern);

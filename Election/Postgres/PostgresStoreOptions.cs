@@ -37,7 +37,7 @@ public sealed class PostgresStoreOptions
         }
         else if (!PostgresConnectionString.TryRead(ConnectionString, out _, out var problem))
         {
-            yield return $"{nameof(ConnectionString)} {problem}; expected {PostgresConnectionString.Formats}";
+            yield return $"{nameof(ConnectionString)} {problem}";
         }
     }
 }

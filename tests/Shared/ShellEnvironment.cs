@@ -24,5 +24,7 @@ internal static class ShellEnvironment
 
     private static bool NamesServer(string variable) =>
         variable.Equals("DATABASE_URL", StringComparison.OrdinalIgnoreCase) ||
+        variable.StartsWith("PGSSL", StringComparison.Ordinal) ||
+        variable is "PGREQUIRESSL" or "PGCHANNELBINDING" ||
         variable.StartsWith("ConnectionStrings__", StringComparison.OrdinalIgnoreCase);
 }

@@ -118,11 +118,17 @@ internal sealed class ConnectionStrings(
 
     private static string? ReadPostgres(SettingValue given, List<string> problems)
     {
-        if (PostgresConnectionString.TryRead(given.Text, out var converted, out _))
+        if (PostgresConnectionString.TryRead(given.Text, out var converted, out var problem))
         {
             var settings = new NpgsqlConnectionStringBuilder(converted);
             if (PostgresConnectionString.HasPlausibleHost(settings))
                 return settings.ConnectionString;
+        }
+        else if (PostgresConnectionString.TryRead(given.Text, out _, out _, LibpqVariables.None))
+        {
+            // The string is valid, so the problem names one of libpq's variables.
+            problems.Add($"{given.Source} {problem}");
+            return null;
         }
 
         problems.Add(FindUnknownPostgresParameter(given.Text) is { } name

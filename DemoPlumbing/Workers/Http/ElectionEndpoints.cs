@@ -46,12 +46,10 @@ internal static class ElectionEndpoints
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            var reason = exception switch
-            {
-                OperationCanceledException => $"no response within {JobsTimeout.TotalSeconds:0} s",
-                StoreUnavailableException => exception.Message,
-                _ => exception.GetType().Name,
-            };
+            // The exception's message has the store's address, and anyone can read this response.
+            var reason = exception is OperationCanceledException
+                ? $"no response within {JobsTimeout.TotalSeconds:0} s"
+                : exception.GetType().Name;
             return TypedResults.Text(
                 $"The {candidate.Store.Kind} store cannot be read: {reason}\n",
                 statusCode: StatusCodes.Status503ServiceUnavailable);

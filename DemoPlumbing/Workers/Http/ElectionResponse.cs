@@ -69,7 +69,10 @@ internal sealed record MemberResponse(
     DateTimeOffset LastHeartbeat,
     bool IsStandby);
 
-/// <summary>A job in the response to <c>GET /jobs</c>.</summary>
+/// <summary>
+/// A job in the response to <c>GET /jobs</c>. Anyone can read it, so it shows that a run has an error, but not the
+/// message, which may quote the application's data.
+/// </summary>
 internal sealed record JobResponse(
     string Job,
     string Schedule,
@@ -86,9 +89,14 @@ internal sealed record JobResponse(
     DateTimeOffset? LastSuccess)
 {
     public static JobResponse From(JobState state) => new(
-        state.Job, state.Schedule, state.State, state.LastRun, state.LastTerm, state.LastNode, state.LastError,
-        state.Runs,
-        state.NextRun, state.LastDurationMs, state.LastRuns, state.IsPaused, state.LastSuccess);
+        state.Job, state.Schedule, state.State, state.LastRun, state.LastTerm, state.LastNode, Hide(state.LastError),
+        state.Runs, state.NextRun, state.LastDurationMs, [.. state.LastRuns.Select(HideErrors)], state.IsPaused,
+        state.LastSuccess);
+
+    private static PastRun HideErrors(PastRun run) =>
+        run with { Error = Hide(run.Error), FirstError = Hide(run.FirstError) };
+
+    private static string? Hide(string? error) => error is null ? null : "not shown";
 }
 
 /// <summary>

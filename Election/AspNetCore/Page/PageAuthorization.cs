@@ -1,6 +1,4 @@
 using System.Security.Claims;
-using AspireElection.Hosting;
-using AspireElection.Telemetry;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 
@@ -21,9 +19,15 @@ internal static class PageAuthorization
     /// </remarks>
     public static async Task<bool> SatisfiesAsync(HttpContext http, string policyName)
     {
+        var policies = http.RequestServices.GetRequiredService<IAuthorizationPolicyProvider>();
+        var policy = await AuthorizationPolicy.CombineAsync(policies, [new AuthorizeAttribute(policyName)]);
+        return await SatisfiesAsync(http, policy!);
+    }
+
+    /// <inheritdoc cref="SatisfiesAsync(HttpContext, string)"/>
+    public static async Task<bool> SatisfiesAsync(HttpContext http, AuthorizationPolicy policy)
+    {
         var services = http.RequestServices;
-        var policy = (await AuthorizationPolicy.CombineAsync(
-            services.GetRequiredService<IAuthorizationPolicyProvider>(), [new AuthorizeAttribute(policyName)]))!;
         var evaluator = services.GetService<IPolicyEvaluator>()
             ?? new PolicyEvaluator(services.GetRequiredService<IAuthorizationService>());
         var viewer = http.User;
@@ -38,29 +42,4 @@ internal static class PageAuthorization
             http.User = viewer;
         }
     }
-
-    /// <summary>Logs a warning if anyone can read the page, except in Development.</summary>
-    public static void WarnIfOpen(this RouteGroupBuilder page, IServiceProvider services)
-    {
-        if (services.GetService<IHostEnvironment>()?.IsDevelopment() == true)
-            return;
-        var marker = new object();
-        page.WithMetadata(marker);
-        // The application adds its conventions after mapping the page, possibly to an enclosing group.
-        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => _ = CheckAsync());
-
-        async Task CheckAsync()
-        {
-            var root = services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-                .FirstOrDefault(endpoint => endpoint.Metadata.Contains(marker));
-            if (root is not null && await IsOpenAsync(root.Metadata, services))
-                ElectionLog.PageIsOpen(CandidateFactory.CreateLogger(services), root.RoutePattern.RawText);
-        }
-    }
-
-    private static async Task<bool> IsOpenAsync(EndpointMetadataCollection metadata, IServiceProvider services) =>
-        metadata.GetMetadata<IAllowAnonymous>() is not null ||
-        (!metadata.Any(item => item is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData) &&
-            (services.GetService<IAuthorizationPolicyProvider>() is not { } policies ||
-                await policies.GetFallbackPolicyAsync() is null));
 }

@@ -66,7 +66,7 @@ public sealed class PartitionMapTests(RedisRun run)
             (_, _) => Task.FromResult<IEnumerable<string>>(["north", FailingKey]),
             (_, token) => Task.Delay(Timeout.Infinite, token));
         await using var app = builder.Build();
-        app.MapElectionDashboard(policy: "admins");
+        app.MapElectionDashboard(policy: "admins").AllowAnonymous();
         await app.StartAsync();
         await using var page = await ElectionPage.OpenAsync(
             run.Chromium, new Uri($"{app.Urls.Single()}/election/"), 1280, ColorScheme.Light, script: true);
@@ -101,7 +101,7 @@ public sealed class PartitionMapTests(RedisRun run)
                 (_, _) => Task.FromResult(Enumerable.Range(1, 99).Select(i => $"tenant-{i:00}").Append(FailingKey)),
                 options => options.Name = "sync");
         var app = builder.Build();
-        app.MapElectionDashboard();
+        app.MapElectionDashboard().AllowAnonymous();
         return app;
     }
 

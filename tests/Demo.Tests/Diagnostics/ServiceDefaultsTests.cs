@@ -1,9 +1,14 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.ServiceDefaults;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
+using OpenTelemetry;
+using OpenTelemetry.Logs;
 using OpenTelemetry.Trace;
 
 namespace AspireElection.Tests.Diagnostics;
@@ -47,19 +52,35 @@ public sealed class ServiceDefaultsTests
 
         Assert.Equal("/orders", span.GetTagItem("url.path"));
         Assert.Equal("north", span.GetTagItem("tenant"));
-        Assert.Null(span.GetTagItem("url.query"));
+        Assert.Equal("?token=Redacted", span.GetTagItem("url.query"));
     }
 
-    [Theory]
-    [InlineData("/admin")]
-    [InlineData("/admin?page=2")]
-    public async Task The_applications_admin_page_is_traced(string url)
+    [Fact]
+    public async Task Query_values_reach_neither_spans_nor_exported_logs_although_a_later_setting_disables_redaction()
     {
-        _builder.AddServiceDefaults();
+        var logs = new ExportedLogs();
+        _builder.AddServiceDefaults().Configuration.AddCommandLine(
+            ["--OTEL_DOTNET_EXPERIMENTAL_ASPNETCORE_DISABLE_URL_QUERY_REDACTION=true"]);
+        _builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Information)
+            .AddOpenTelemetry(logging => logging.AddProcessor(logs));
 
-        var span = Assert.Single(await ExportAsync(url));
+        var span = Assert.Single(await ExportAsync("/orders?access_token=secret==&all&code=secret"));
 
-        Assert.Equal("/admin", span.GetTagItem("url.path"));
+        Assert.Equal("?access_token=Redacted&all&code=Redacted", span.GetTagItem("url.query"));
+        Assert.NotEmpty(logs.Messages);
+        Assert.DoesNotContain(logs.Messages, message => message.Contains("=secret", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_health_endpoints_name_a_failing_check_without_its_description()
+    {
+        _builder.AddServiceDefaults().Services.AddHealthChecks()
+            .AddCheck("mail", () => HealthCheckResult.Degraded("No mailbox for Jane Doe"), ["live"]);
+        await using var app = _builder.Build().MapDefaultEndpoints();
+        using var http = await StartAsync(app);
+
+        Assert.Equal("Degraded; mail: Degraded\n", await http.GetStringAsync("/health"));
+        Assert.Equal("Degraded; mail: Degraded\n", await http.GetStringAsync("/alive"));
     }
 
     [Fact]
@@ -125,6 +146,13 @@ public sealed class ServiceDefaultsTests
     private sealed class Caller(IHttpContextAccessor requests)
     {
         public string? Path => requests.HttpContext?.Request.Path.Value;
+    }
+
+    private sealed class ExportedLogs : BaseProcessor<LogRecord>
+    {
+        public ConcurrentQueue<string> Messages { get; } = new();
+
+        public override void OnEnd(LogRecord data) => Messages.Enqueue(data.FormattedMessage ?? "");
     }
 
     private sealed class PathSampler(string path) : Sampler

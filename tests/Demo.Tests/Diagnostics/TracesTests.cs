@@ -71,11 +71,11 @@ public sealed class TracesTests : PageTestBase
     }
 
     [Theory]
-    [InlineData("/admin", HttpStatusCode.OK, false)]
-    [InlineData("/Admin/", HttpStatusCode.OK, false)]
-    [InlineData("/mistyped/admin", HttpStatusCode.NotFound, true)]
-    public async Task The_admin_token_is_not_exported_although_queries_are_not_redacted(
-        string path, HttpStatusCode status, bool isTraced)
+    [InlineData("/admin", HttpStatusCode.OK)]
+    [InlineData("/Admin/", HttpStatusCode.OK)]
+    [InlineData("/mistyped/admin", HttpStatusCode.NotFound)]
+    public async Task No_query_value_is_exported_although_the_AppHost_disables_redaction(
+        string path, HttpStatusCode status)
     {
         var dashboard = await DashboardAsync(
             null, DisableRedaction, $"DASHBOARD_ADMIN_TOKEN={AdminToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
@@ -88,8 +88,8 @@ public sealed class TracesTests : PageTestBase
         Assert.Equal(status, link.StatusCode);
         var values = exported.Spans.SelectMany(span => span.TagObjects).Select(tag => $"{tag.Value}").ToList();
         Assert.DoesNotContain(values, value => value.Contains(AdminToken, StringComparison.Ordinal));
-        Assert.Contains(values, value => value.Contains("color=red", StringComparison.Ordinal));
-        Assert.Equal(isTraced, exported.Paths.Contains(path));
+        Assert.Contains("?color=Redacted", values);
+        Assert.Contains(path, exported.Paths);
     }
 
     [Theory]

@@ -174,7 +174,7 @@ public sealed class JobsTableTests : PageTestBase
         builder.Logging.ClearProviders();
         builder.AddElection(Election, options => options.Observer = true).UseStore(Memory);
         var app = Own(builder.Build());
-        app.MapElectionDashboard();
+        app.MapElectionDashboard().AllowAnonymous();
         await app.StartAsync();
         using var http = new HttpClient();
 

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using AspireElection.Jobs;
 using AspireElection.Stores.Files;
+using AspireElection.Workers.Http;
 
 namespace AspireElection.Tests.Workers;
 
@@ -98,13 +100,32 @@ public sealed class HttpTests
             async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
 
         var (_, health) = await worker.GetAsync("/health");
-        Assert.StartsWith("Unhealthy; the file store has been unavailable for ", health, StringComparison.Ordinal);
-        Assert.Single(health.TrimEnd('\n').Split('\n'));
-        var (status, jobs) = await worker.GetAsync("/jobs");
-        Assert.Equal(503, status);
-        Assert.StartsWith("The file store cannot be read: ", jobs, StringComparison.Ordinal);
+        Assert.Matches(@"\AUnhealthy(; election shop[a-z ]*: (Unhealthy|Degraded))+\n\z", health);
+        Assert.Equal(
+            (503, "The file store cannot be read: StoreUnavailableException\n"), await worker.GetAsync("/jobs"));
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
+    }
+
+    [Fact]
+    public void A_job_shows_that_its_runs_have_failed_without_their_messages()
+    {
+        const string Message = "No mailbox for Jane Doe";
+        var run = new PastRun
+        {
+            Started = default,
+            Node = "n1",
+            Term = 1,
+            Outcome = "failed",
+            Error = Message,
+            FirstError = Message,
+        };
+        var state = new JobState { Job = "mail", Schedule = "manual", LastError = Message, LastRuns = [run] };
+
+        var json = JsonSerializer.Serialize(JobResponse.From(state), JsonSerializerOptions.Web);
+
+        Assert.DoesNotContain(Message, json, StringComparison.Ordinal);
+        Assert.Contains("\"lastError\":\"not shown\"", json, StringComparison.Ordinal);
     }
 
     /// <summary>Makes campaigns, heartbeats and ledger reads fail on every system, also for root.</summary>

@@ -4,12 +4,12 @@ using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Diagnostics;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -20,10 +20,13 @@ namespace AspireElection.Tests.AspNetCore;
 [Suite(TestSuite.Smoke)]
 public sealed partial class AuthorizationTests
 {
+    private const string Anyone = "guest customer clerk admin", Staff = "clerk admin", Customers = "customer";
+
     private static readonly string[] s_users =
         ["", "Customer=buyer", "Customer=admin", "Staff=clerk", "Staff=admin", "Customer=admin Staff=clerk"];
 
-    private readonly CapturingLogger _log = new(LogLevel.Warning);
+    private static readonly (string Name, string User)[] s_visitors =
+        [("guest", ""), ("customer", "Customer=buyer"), ("clerk", "Staff=clerk"), ("admin", "Staff=admin")];
 
     [Theory]
     [InlineData("staff", false, "Staff=clerk", "Staff=admin", "Customer=admin Staff=clerk")]
@@ -42,6 +45,10 @@ public sealed partial class AuthorizationTests
             {
                 page.RequireAuthorization("viewers");
                 api.RequireAuthorization("viewers");
+            }
+            else
+            {
+                page.AllowAnonymous();
             }
 
             api.MapElectionAdmin("/election", policy);
@@ -87,33 +94,88 @@ public sealed partial class AuthorizationTests
     }
 
     [Theory]
-    [InlineData("Production", "none", 1)]
-    [InlineData("Production", "policy for commands", 1)]
-    [InlineData("Production", "anonymous despite a fallback", 1)]
-    [InlineData("Development", "none", 0)]
-    [InlineData("Production", "required", 0)]
-    [InlineData("Production", "enclosing group", 0)]
-    [InlineData("Production", "fallback", 0)]
-    public async Task A_page_that_anyone_can_read_logs_one_warning_outside_Development(
-        string environment, string protection, int warnings)
+    [InlineData("Development", "none", Anyone)]
+    [InlineData("Development", "policy", Anyone)]
+    [InlineData("Development", "required", Staff)]
+    [InlineData("Production", "none", "")]
+    [InlineData("Staging", "none", "")]
+    [InlineData("Production", "fallback", Customers)]
+    [InlineData("Production", "short circuit, fallback", Customers)]
+    [InlineData("Production", "policy", "admin")]
+    [InlineData("Production", "policy, fallback", "admin")]
+    [InlineData("Production", "required", Staff)]
+    [InlineData("Production", "required by a group", Staff)]
+    [InlineData("Production", "required finally", Staff)]
+    [InlineData("Production", "anonymous, fallback", Anyone)]
+    [InlineData("Production", "anonymous group", Anyone)]
+    public async Task Every_route_of_the_page_admits_only_its_readers(
+        string environment, string protection, string readers)
     {
         await using var app = await StartAsync(
             environment,
-            web => _ = protection switch
-            {
-                "policy for commands" => web.MapElectionDashboard("/election", "staff"),
-                "anonymous despite a fallback" => web.MapElectionDashboard().AllowAnonymous(),
-                "required" => web.MapElectionDashboard().RequireAuthorization("viewers"),
-                "enclosing group" => web.MapGroup("/").RequireAuthorization().MapElectionDashboard(),
-                _ => web.MapElectionDashboard(),
-            },
+            web => Map(web, protection.Split(',')[0]),
             hasFallback: protection.EndsWith("fallback", StringComparison.Ordinal));
-        using var anonymous = CreateClient(app, string.Empty);
+        var routes = app.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+            .Where(endpoint => endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods is ["GET"])
+            .Select(endpoint => endpoint.RoutePattern.RawText!)
+            // The forms need the commands' policy.
+            .Where(route => route != "/election/drills")
+            .ToList();
+        Assert.Superset(
+            new HashSet<string> { "/election/", "/election/live", "/election/incident.md", "/election/page.js" },
+            routes.ToHashSet());
 
-        Assert.Equal(warnings == 1 || environment == "Development", await IsAdmittedAsync(anonymous.GetAsync("./")));
-        Assert.Equal(
-            warnings,
-            _log.Lines.Count(line => line.Contains("/election/ requires no authorization", StringComparison.Ordinal)));
+        foreach (var (name, user) in s_visitors)
+        {
+            using var http = CreateClient(app, user);
+            foreach (var route in routes)
+            {
+                using var response = await http.GetAsync(route, HttpCompletionOption.ResponseHeadersRead);
+                var isRefused = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
+                Assert.Equal((name, route, readers.Split(' ').Contains(name)), (name, route, !isRefused));
+                Assert.True(response.StatusCode < HttpStatusCode.InternalServerError, route);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_page_without_authorization_names_both_calls_that_open_it()
+    {
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", "--environment=Production"]);
+        builder.Logging.ClearProviders();
+        builder.AddElection("shop", options => options.WarmUp = false).UseInProcess();
+        await using var app = builder.Build();
+        app.MapElectionDashboard();
+        await app.StartAsync();
+        using var http = CreateClient(app, "");
+
+        using var response = await http.GetAsync("/election");
+
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+        Assert.Matches("RequireAuthorization.*AllowAnonymous", await response.Content.ReadAsStringAsync());
+    }
+
+    private static void Map(WebApplication app, string protection)
+    {
+        const string Admins = "staff admins";
+        _ = protection switch
+        {
+            "policy" => app.MapElectionDashboard(policy: Admins),
+            "required" => app.MapElectionDashboard(policy: Admins).RequireAuthorization("staff"),
+            "required by a group" =>
+                app.MapGroup("/").RequireAuthorization("staff").MapElectionDashboard(policy: Admins),
+            "required finally" => RequireFinally(app.MapElectionDashboard()),
+            "anonymous" => app.MapElectionDashboard(policy: Admins).AllowAnonymous(),
+            "anonymous group" => app.MapGroup("/").AllowAnonymous().MapElectionDashboard(),
+            "short circuit" => app.MapElectionDashboard().ShortCircuit(),
+            _ => app.MapElectionDashboard(),
+        };
+
+        static IEndpointConventionBuilder RequireFinally(IEndpointConventionBuilder page)
+        {
+            page.Finally(endpoint => endpoint.Metadata.Add(new AuthorizeAttribute("staff")));
+            return page;
+        }
     }
 
     private static async Task<bool> IsAdmittedAsync(Task<HttpResponseMessage> request)
@@ -135,11 +197,11 @@ public sealed partial class AuthorizationTests
     [GeneratedRegex("type=\"hidden\" name=\"(.*?)\" value=\"(.*?)\"")]
     private static partial Regex HiddenField();
 
-    private async Task<WebApplication> StartAsync(
+    private static async Task<WebApplication> StartAsync(
         string environment, Action<WebApplication> map, bool hasFallback = false)
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = environment });
-        builder.Logging.ClearProviders().AddProvider(_log);
+        builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.AddElection("shop", options => (options.WarmUp, options.LeaseDuration) = (false, TimeSpan.FromHours(1)))
             .UseInProcess()
@@ -155,7 +217,8 @@ public sealed partial class AuthorizationTests
             .AddPolicy("default admins", policy => policy.RequireRole("admin"))
             .AddPolicy("by request", policy => policy.RequireAssertion(context =>
                 context.Resource is HttpContext http && http.Request.Headers.ContainsKey("Staff")))
-            .SetFallbackPolicy(hasFallback ? new AuthorizationOptions().DefaultPolicy : null);
+            .SetFallbackPolicy(
+                hasFallback ? new AuthorizationPolicyBuilder("Customer").RequireRole("buyer").Build() : null);
         var app = builder.Build();
         map(app);
         await app.StartAsync();

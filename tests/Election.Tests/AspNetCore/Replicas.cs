@@ -70,7 +70,7 @@ internal sealed class Replicas : IAsyncDisposable
             new ClaimsIdentity(
                 [new(ClaimTypes.Role, role), new(ClaimTypes.Name, $"the {role}")],
                 CookieAuthenticationDefaults.AuthenticationScheme))));
-        app.MapElectionDashboard("/election", "admins");
+        app.MapElectionDashboard("/election", "admins").AllowAnonymous();
         app.MapElectionAdmin("/election", "admins");
         _apps.Add(app);
         await app.StartAsync();

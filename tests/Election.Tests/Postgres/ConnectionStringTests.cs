@@ -87,7 +87,8 @@ public sealed class ConnectionStringTests
 
     [Theory]
     [InlineData("Host=db;")]
-    [InlineData("host=db")]
+    [InlineData("Host=db")]
+    [InlineData("host=db;username=u")]
     [InlineData("Host=a, b;Password=x y=z")]
     [InlineData("Host=/run/my sockets;Username=me@example")]
     [InlineData("Host=@abstract")]

@@ -19,7 +19,7 @@ public sealed class FileBasedApplicationTests(PackageFeed feed)
         builder.AddElection("shop").UseInProcess()
             .AddLeaderJob("cleanup", JobSchedule.Every(TimeSpan.FromSeconds(1)), (_, _) => Task.CompletedTask);
         var app = builder.Build();
-        app.MapElectionDashboard("/election");
+        app.MapElectionDashboard("/election").AllowAnonymous();
         await app.RunAsync();
         """;
 

@@ -42,7 +42,7 @@ internal sealed class ObservedApplication : ILoggerProvider, ILogger
         {
             register(builder.AddElection("shop"));
             await using var app = builder.Build();
-            app.MapElectionDashboard("/election");
+            app.MapElectionDashboard("/election").AllowAnonymous();
             app.MapElectionAdmin("/admin", "all");
             await app.StartAsync();
             observed.HasStarted = true;

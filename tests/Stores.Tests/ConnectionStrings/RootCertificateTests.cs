@@ -113,13 +113,28 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
         Assert.Contains(server.Expand("openssl x509 -inform der -in \"PUBLIC.der\" -out root.pem"), error);
     }
 
-    /// <summary>Npgsql trusts only the file that it finds, and takes "system" for the name of one.</summary>
+    /// <summary>Npgsql trusts only the file that it finds.</summary>
+    [Fact]
+    public async Task A_root_in_the_home_folder_overrides_the_systems_issuers() =>
+        Assert.Contains("handshake", await MigrateAsync("postgres", "sslrootcert=system", null, "PRIVATE"));
+
     [Theory]
-    [InlineData("sslmode=verify-full", "system", null, "Could not find file")]
-    [InlineData("sslrootcert=system", null, "PRIVATE", "handshake")]
-    public async Task A_root_in_the_environment_overrides_the_systems_issuers(
-        string parameters, string? variable, string? defaultFile, string expected) =>
-        Assert.Contains(expected, await MigrateAsync("postgres", parameters, variable, defaultFile));
+    [InlineData("postgres", "PUBLIC", MigrateCommand.Migrated)]
+    [InlineData("postgres", "PRIVATE", "handshake")]
+    [InlineData("memory", "PRIVATE", "handshake")]
+    public async Task The_variable_can_select_the_systems_issuers(string store, string systemRoot, string expected) =>
+        Assert.Contains(expected, await MigrateAsync(store, "", "system", null, systemRoot));
+
+    [Fact]
+    public async Task The_systems_issuers_are_not_trusted_without_a_check_of_the_host_name() =>
+        Assert.Contains("Could not find file", await MigrateAsync("postgres", "SSL Mode=VerifyCA;", "system", null));
+
+    [Theory]
+    [InlineData("postgres", "PUBLIC", MigrateCommand.Migrated)]
+    [InlineData("postgres", "PRIVATE", "handshake")]
+    [InlineData("memory", "PRIVATE", "handshake")]
+    public async Task PGSSLMODE_applies_to_the_store_and_SQL_files(string store, string root, string expected) =>
+        Assert.Contains(expected, await MigrateAsync(store, "", root, null, modeVariable: "require"));
 
     /// <summary>Uses the store in this process, whose system does not trust the root.</summary>
     private async Task ReadLedgerAsync(Action<NpgsqlDataSourceBuilder> configure)
@@ -133,7 +148,12 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
     }
 
     private async Task<string> MigrateAsync(
-        string store, string parameters, string? variable, string? defaultFile, string systemRoot = "PUBLIC")
+        string store,
+        string parameters,
+        string? variable,
+        string? defaultFile,
+        string systemRoot = "PUBLIC",
+        string? modeVariable = null)
     {
         using var home = new LockFolder();
         if (defaultFile is not null)
@@ -145,6 +165,7 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
             [application, MigrateCommand.CommandName, store, server.Expand(CreateConnectionString(parameters))],
             ("HOME", home.Path),
             ("SSL_CERT_FILE", server.Expand(systemRoot)),
+            ("PGSSLMODE", modeVariable),
             ("PGSSLROOTCERT", variable is null ? null : server.Expand(variable)));
     }
 

@@ -21,11 +21,9 @@ public sealed class PartitionTests
         Assert.False((await peers.GetStatusAsync(old))!.IsLeader);
         await peers.UntilAsync(
             async () =>
-                (await peers.GetAsync(old, "/health")) is (503, var reason) &&
-                reason.Contains("no majority: 2 of 5 peers reachable", StringComparison.Ordinal),
+                (await peers.GetAsync(old, "/health")) is (503, _) &&
+                peers.Process(old).Errors.Any(l => l.Contains("has no majority: 2 of 5", StringComparison.Ordinal)),
             "the minority reports that it has no majority");
-        Assert.Contains(peers.Process(old).Errors, l =>
-            l.Contains("has no majority: 2 of 5", StringComparison.Ordinal));
         await peers.UntilAsync(
             async () => await peers.GetRunCountAsync(next.Node, "alerts") > 0,
             "the new leader has the earlier commits");

@@ -96,8 +96,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await Wait.UntilAsync(
             async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
         var (_, healthText) = await worker.GetAsync("/health");
-        Assert.StartsWith(
-            $"Unhealthy; the {store} store has been unavailable for ", healthText, StringComparison.Ordinal);
+        Assert.Contains("; election outage: Unhealthy", healthText, StringComparison.Ordinal);
         Assert.DoesNotContain(server.Password, healthText, StringComparison.Ordinal);
         Assert.Equal(503, (await worker.GetAsync("/jobs")).Status);
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);

@@ -8,7 +8,9 @@ public sealed class InheritedVariableTests
     [InlineData("--servers embedded", "sqlite:///dev.db")]
     [InlineData("--servers embedded", "postgres://shop@SERVER/shop")]
     [InlineData("--store redis", "sqlite:///dev.db")]
-    public async Task A_demo_with_its_own_database_ignores_DATABASE_URL(string flags, string url)
+    [InlineData("--store file", "postgres://shop@SERVER/shop")]
+    [InlineData("--store quorum", "postgres://shop@SERVER/shop")]
+    public async Task The_demo_ignores_an_inherited_DATABASE_URL(string flags, string url)
     {
         AppHostProcess.SkipUnlessLinux();
         using var otherDatabase = new StubHttpServer(_ => "");
@@ -33,7 +35,7 @@ public sealed class InheritedVariableTests
     public async Task The_AppHost_says_where_to_find_the_reason_if_a_worker_rejects_its_settings()
     {
         AppHostProcess.SkipUnlessLinux();
-        var environment = new Dictionary<string, string> { ["DATABASE_URL"] = "sqlite:///dev.db" };
+        var environment = new Dictionary<string, string> { ["ConnectionStrings__postgres"] = "sqlite:///dev.db" };
 
         using var host = new AppHostProcess(environment, "--store", "file", "--replicas", "1");
 
