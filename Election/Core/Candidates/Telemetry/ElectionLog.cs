@@ -172,11 +172,6 @@ internal static partial class ElectionLog
         + "and the lease could not be renewed from a dedicated thread: {Reason}")]
     public static partial void BusyWorkUnprotected(ILogger logger, string election, string reason);
 
-    [LoggerMessage(52, LogLevel.Warning,
-        "The election page at {Path} requires no authorization, and shows node addresses, job errors and partition "
-        + "keys. Add .RequireAuthorization(…) to MapElectionDashboard, with a policy that admits only operators")]
-    public static partial void PageIsOpen(ILogger logger, string? path);
-
     [LoggerMessage(80, LogLevel.Information,
         "Election '{Election}': more than one process has used the node ID {Node}; logs show this one as {Label}")]
     public static partial void NodeIdShared(ILogger logger, string election, string node, string label);
