@@ -1,3 +1,4 @@
+using AspireElection.Telemetry;
 using Npgsql;
 
 namespace AspireElection.Jobs;
@@ -16,8 +17,21 @@ internal static class SqlFileErrors
         var error = $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState})";
         if (statement is not null && refused.Position > 0)
             error += $" at line {statement.LineAt(refused.Position)}";
-        return new(error + AdviceFor(script, refused), refused);
+        return new(error + AdviceFor(script, refused), refused)
+        {
+            // The server's message may quote the file's text.
+            Data = { [ElectionTelemetry.TracedMessageKey] = $"{script.Migration.File}: error {refused.SqlState}" },
+        };
     }
+
+    /// <summary>Adds the file's name to any error that occurs while it is applied.</summary>
+    public static InvalidOperationException Failed(SqlScript script, Exception failure) => failure switch
+    {
+        PostgresException refused => Refused(script, refused),
+        NpgsqlException { InnerException: { } cause } =>
+            new($"{script.Migration.File}: {failure.Message} ({cause.Message})", failure),
+        _ => new($"{script.Migration.File}: {failure.Message}", failure),
+    };
 
     public static InvalidOperationException Changed(SqlMigration file) => new(
         $"{file.File} was changed after it had been applied. Restore it, and put the change into a new file. If " +
