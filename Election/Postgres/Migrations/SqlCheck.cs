@@ -13,4 +13,8 @@ internal enum SqlCheck
     Placeholder,
     Late,
     Copy,
+    OtherHistory,
+    TransactionState,
+    Parameter,
+    SkippedWord,
 }
