@@ -25,6 +25,9 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         "admin token of the workers, which authorizes failover tests; must match the value set on the workers")
     { IsSecret = true };
 
+    public static readonly Setting UsedLinks = new(null, "DASHBOARD_USED_LINKS", "in the user's application data",
+        "folder that records used admin links, so that a restart does not accept them again; or none");
+
     /// <summary>
     /// The stores that the standalone election page supports. The memory store is excluded because another process
     /// cannot read it.
@@ -63,7 +66,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         SharedSettings.Peers, SharedSettings.InitialLeader, SharedSettings.ClusterKey, SharedSettings.Database,
         SharedSettings.Redis, SharedSettings.Postgres, SharedSettings.Etcd,
         SharedSettings.Kubeconfig, SharedSettings.Namespace,
-        PageToken, WorkersToken, s_aspire, s_workerResource,
+        PageToken, WorkersToken, UsedLinks, s_aspire, s_workerResource,
     ];
 
     /// <summary>The first election that a flag or variable names, or null.</summary>
@@ -87,7 +90,10 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     /// <summary>
     /// The two admin tokens that enable failover tests: the page's and the workers'. Either may be missing.
     /// </summary>
-    public AdminTokens Admin { get; private init; } = new(null, null);
+    public AdminTokens Admin { get; init; } = new(null, null);
+
+    /// <summary>The folder that records used admin links, or null if each start gets a new token.</summary>
+    public string? UsedLinksFolder { get; private init; }
 
     /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
     public AspireLink Aspire { get; private init; } = new(null);
@@ -165,6 +171,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 Hosts = hosts,
                 AllowedWorkerHosts = workerHosts,
                 Admin = isPublic ? new AdminTokens(null, null) : admin,
+                UsedLinksFolder = FindUsedLinksFolder(given[UsedLinks]?.Text),
                 Aspire = new AspireLink(aspire, given[s_workerResource]?.Text ?? s_workerResource.Default),
                 GivenElection = source is null ? null : elections[0],
             }
@@ -199,5 +206,15 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 problems.Add(problem);
             return given[setting]?.Text;
         }
+    }
+
+    private static string? FindUsedLinksFolder(string? given)
+    {
+        if (given is not null)
+            return given == "none" ? null : given;
+
+        var data = Environment.GetFolderPath(
+            Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+        return Path.Combine(data, "aspire-election", "used-links");
     }
 }

@@ -58,8 +58,11 @@ internal static class Demo
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical);
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton(_ => settings.Open());
+        var link = new AdminLink(settings);
+        builder.Services.AddSingleton(link);
+        var page = (settings with { Admin = link.Tokens }).ToPageSettings();
         builder.Services.AddSingleton(services =>
-            new ElectionPage(settings.ToPageSettings(), _ => services.GetRequiredService<IElectionStore>(), services));
+            new ElectionPage(page, _ => services.GetRequiredService<IElectionStore>(), services));
     }
 
     public static void UseHostSettings(WebApplication app)
@@ -67,9 +70,16 @@ internal static class Demo
         var settings = app.Services.GetRequiredService<DashboardSettings>();
         app.Use((http, next) =>
             IsAllowedHost(http.Request.Host.Host, settings.Hosts) ? next(http) : RejectAsync(http.Response));
-        app.Lifetime.ApplicationStarted.Register(() => Console.WriteLine(
+        app.Lifetime.ApplicationStarted.Register(() => PrintAddresses(app, settings));
+    }
+
+    private static void PrintAddresses(WebApplication app, DashboardSettings settings)
+    {
+        Console.WriteLine(
             $"Election page for {string.Join(", ", settings.Elections)} ({settings.Store.Description}): " +
-            $"{string.Join(" ", app.Urls)}"));
+            $"{string.Join(" ", app.Urls)}");
+        if (app.Services.GetRequiredService<AdminLink>().NewToken is { } token)
+            Console.WriteLine($"dashboard-admin: {app.Urls.First()}/admin?token={token}");
     }
 
     private static bool IsPartOfObserver(Type type) =>

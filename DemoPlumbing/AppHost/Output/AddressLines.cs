@@ -22,6 +22,7 @@ internal sealed class AddressLines(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var printed = new HashSet<string>();
+        string? printedToken = null;
         var opened = new Dictionary<string, Task>();
         await foreach (var change in notifications.WatchAsync(stoppingToken))
         {
@@ -31,11 +32,12 @@ internal sealed class AddressLines(
                 continue;
             var name = change.Resource.Name;
             if (printed.Add(name))
-            {
                 Console.WriteLine($"{(name == AspireDashboardResource ? "aspire" : name)}: {address}");
-                if (name == page.Name)
-                    Console.WriteLine(
-                        $"{name}-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
+
+            if (name == page.Name && admin.PageToken != printedToken)
+            {
+                printedToken = admin.PageToken;
+                Console.WriteLine($"{name}-admin: {address}/admin?token={Uri.EscapeDataString(printedToken)}");
             }
 
             // Open the read-only election page, not the admin link: anyone who can list this machine's processes could
@@ -50,7 +52,7 @@ internal sealed class AddressLines(
     {
         { Name: AspireDashboardResource } => LoginLink(),
         ProjectResource project when project.GetEndpoint("http") is { Exists: true } http =>
-            $"http://127.0.0.1:{http.Port}",
+            AspireLinks.AddressAt(http.Port),
         _ => null,
     };
 

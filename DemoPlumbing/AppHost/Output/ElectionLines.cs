@@ -54,7 +54,7 @@ internal sealed class ElectionLines(ProjectResource worker, IResource page)
         {
             "Skipped" => "the workers run without a cache",
             "Waiting" when hasRunWithoutError =>
-                $"the cache is warm (http://127.0.0.1:{worker.GetEndpoint("http").Port}/products)",
+                $"the cache is warm ({AspireLinks.AddressAt(worker.GetEndpoint("http").Port)}/products)",
             _ => null,
         };
     }

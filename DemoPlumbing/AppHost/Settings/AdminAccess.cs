@@ -14,9 +14,13 @@ internal sealed class AdminAccess
     public const string WorkersVariable = "ELECTION_ADMIN_TOKEN";
     public const string PageVariable = "DASHBOARD_ADMIN_TOKEN";
 
-    private AdminAccess(string pageToken) => PageToken = pageToken;
+    private volatile string _pageToken;
+    private bool _hasStarted;
 
-    public string PageToken { get; }
+    private AdminAccess(string pageToken) => _pageToken = pageToken;
+
+    /// <summary>The token of the page's current process.</summary>
+    public string PageToken => _pageToken;
 
     /// <summary>Gives the election page its token, and the one that <c>WithElection</c> gave the workers.</summary>
     public static async Task<AdminAccess> GrantAsync(
@@ -28,11 +32,26 @@ internal sealed class AdminAccess
             throw new DistributedApplicationException($"{name}: the failover tests need WithElection on this project");
 
         var workersToken = await parameter.Resource.GetValueAsync(CancellationToken.None);
-        var pageToken = builder.Configuration[PageVariable] is { Length: > 0 } configured
-            ? configured
-            : RandomNumberGenerator.GetHexString(32, lowercase: true);
+        var access = new AdminAccess(
+            builder.Configuration[PageVariable] is { Length: > 0 } configured ? configured : CreateToken());
         page.WithEnvironment(WorkersVariable, builder.AddParameter("admin-token", workersToken!, secret: true))
-            .WithEnvironment(PageVariable, builder.AddParameter("dashboard-admin-token", pageToken, secret: true));
-        return new AdminAccess(pageToken);
+            .WithEnvironment(context => context.EnvironmentVariables[PageVariable] =
+                new ParameterResource("dashboard-admin-token", _ => access.PageToken, secret: true))
+            // No two processes get the same token, so the page need not record which ones were used.
+            .WithEnvironment("DASHBOARD_USED_LINKS", "none")
+            .OnBeforeResourceStarted((_, _, _) => access.OnPageStartingAsync());
+        return access;
+    }
+
+    private static string CreateToken() => RandomNumberGenerator.GetHexString(32, lowercase: true);
+
+    /// <summary>A restarted page would accept the link that its predecessor has redeemed.</summary>
+    private Task OnPageStartingAsync()
+    {
+        if (_hasStarted)
+            _pageToken = CreateToken();
+
+        _hasStarted = true;
+        return Task.CompletedTask;
     }
 }

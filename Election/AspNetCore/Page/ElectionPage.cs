@@ -40,6 +40,7 @@ internal sealed class ElectionPage : IAsyncDisposable
             .AddSingleton<FormNonces>()
             .AddSingleton<DrillList>()
             .AddSingleton<JobCommandSender>()
+            .AddSingleton<DrillWatcher>()
             .AddSingleton<DrillRunner>()
             .AddSingleton<Scorecards>()
             .BuildServiceProvider();

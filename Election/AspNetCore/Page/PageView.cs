@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Globalization;
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard;
@@ -15,11 +16,6 @@ namespace AspireElection.Dashboard;
 public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, string? Election = null)
 {
     private const int MaxEchoLength = 60;
-
-    private static readonly string[] TimeFormats =
-    [
-        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mmK",
-    ];
 
     /// <summary>A one-line error if the query string is invalid; otherwise null.</summary>
     public string? Error { get; private init; }
@@ -39,12 +35,13 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
         var atText = (string?)query["at"];
         if (string.IsNullOrEmpty(atText))
             return view;
-        if (ParseTime(atText) is not { } at || at.Year < 2000)
+        if (TimeInput.Parse(atText, now) is not { } at || at.Year < 2000)
             return view.WithError(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"at is '{Truncate(atText)}'; allowed: " +
-                    $"a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
+                    $"a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset), " +
+                    $"or one that the page shows, such as {now.UtcDateTime:d MMM HH:mm:ss} UTC"));
         if (at > now)
             return view.WithError(
                 string.Create(
@@ -56,22 +53,6 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
 
     private PageView WithError(string error) =>
         this with { Error = $"Invalid query parameter: {error}. Showing the live view instead." };
-
-    private static DateTimeOffset? ParseTime(string text)
-    {
-        // Query string decoding turns the plus sign of a UTC offset into a space.
-        var hasLostPlusSign = text.Length > 16 && text[^6] == ' ';
-        if (hasLostPlusSign)
-            text = $"{text[..^6]}+{text[^5..]}";
-
-        var isValid = DateTimeOffset.TryParseExact(
-            text,
-            TimeFormats,
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal,
-            out var at);
-        return isValid ? at : null;
-    }
 
     private static string Truncate(string? text) =>
         text is { Length: > MaxEchoLength } ? text[..MaxEchoLength] + "…" : text ?? "";

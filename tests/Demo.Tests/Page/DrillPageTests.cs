@@ -80,7 +80,7 @@ public sealed class DrillPageTests : PageTestBase
         Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync("resign", key: admin.Key[..^4] + "zzzz")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", host: "elsewhere.example")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("explode")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", node: "n1#another life")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", node: "n9#1")).Status);
         Assert.Equal(
             HttpStatusCode.BadRequest, await admin.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
 

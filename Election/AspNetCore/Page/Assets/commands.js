@@ -9,17 +9,25 @@ const submitting = new Set();
 export const adminKey = {
   get: () => localStorage.getItem(keyName),
   set: key => localStorage.setItem(keyName, key),
-  remove: () => localStorage.removeItem(keyName),
+  onChange: listener => addEventListener("storage", event => { if (event.key === keyName) listener(); }),
 };
 
 export function adminHeaders() {
-  const key = document.querySelector("form[action=drills]")?.elements.key.value ?? adminKey.get();
+  // The stored key is the newer one if another tab has opened an admin link.
+  const key = adminKey.get() ?? document.querySelector("form[action=drills]")?.elements.key.value;
   return key ? { "Election-Admin": key } : {};
 }
 
 // Each form has a single-use nonce, so renewForms must load new ones for the next request.
 export function handleCommands(renewForms) {
   document.addEventListener("submit", event => submit(event, renewForms));
+  // A quick response renews the nonce between the clicks of a double click, or between the repeats of a held key.
+  document.addEventListener("click", event => { if (event.detail > 1) ignoreCommand(event); });
+  document.addEventListener("keydown", event => { if (event.repeat && event.key === "Enter") ignoreCommand(event); });
+}
+
+function ignoreCommand(event) {
+  if (event.target.closest("button")?.form?.getAttribute("action") === "drills") event.preventDefault();
 }
 
 function questionOf(form, button) {
@@ -49,7 +57,6 @@ async function submit(event, renewForms) {
       headers: adminHeaders(),
     });
     const text = await response.text();
-    // Loading the forms can clear the messages, so it comes first.
     await renewForms().catch(() => {});
     if (response.redirected) error.textContent = "The request was redirected. Reload the page and sign in again.";
     else if (response.ok) receipt.textContent = text;

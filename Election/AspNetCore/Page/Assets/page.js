@@ -23,6 +23,9 @@ import { merge, parse } from "./merge.js";
   let isReconnecting = false;
   let nextDetailsAt = 0;
   let rejection = "";
+  let formTargets = document.getElementById("board").dataset.targets; // The targets that the forms offer.
+  let latestFormRequest = 0;
+  let latestFormUpdate = 0;
 
   const range = document.body.dataset.range;
 
@@ -37,6 +40,7 @@ import { merge, parse } from "./merge.js";
     updateCounters();
     updateLeaseBars();
     loadAdminDetails();
+    if (board.dataset.targets !== formTargets) refreshDrillForms();
   }
 
   // Called for every server-sent event, including one with an empty patch.
@@ -87,6 +91,7 @@ import { merge, parse } from "./merge.js";
   function setConnectionState(state) {
     const isDisconnected = state === "disconnected";
     if (isDisconnected) {
+      formTargets = undefined; // The server may restart, which ends the admin's access.
       const at = new Date(lastEventAt).toISOString().slice(11, 19);
       const text = rejection
         ? `The server rejected live updates: ${rejection} Showing data from ${at} UTC. Retrying…`
@@ -191,12 +196,31 @@ import { merge, parse } from "./merge.js";
     }
   }
 
+  function refreshDrillForms() {
+    formTargets = document.getElementById("board").dataset.targets;
+    if (adminKey.get()) loadDrillForms().catch(() => { formTargets = undefined; });
+  }
+
+  // The response to a visitor who has lost access has the remedy instead of the forms.
   async function loadDrillForms() {
     const drills = document.getElementById("run-a-drill");
+    if (!drills) return;
+    const request = ++latestFormRequest;
     const response = await fetch(`drills?range=${range}`, { headers: adminHeaders() });
-    if (response.status === 403) adminKey.remove();
-    if (!response.ok) return;
-    merge(drills, parse(await response.text()).getElementById("run-a-drill"));
+    const updated = parse(await response.text()).getElementById("run-a-drill");
+    if (!updated || request < latestFormUpdate) return;
+    latestFormUpdate = request;
+    const targets = [...drills.querySelectorAll("select[name=node]")]
+      .map(select => [select, select.selectedOptions[0].cloneNode(true)]);
+    merge(drills, updated);
+    for (const [select, chosen] of targets) reselect(select, chosen);
+  }
+
+  // A restarted node has a new value. One that has left stays selected, or the next click would hit another node.
+  function reselect(select, chosen) {
+    const options = [...select.options];
+    const option = options.find(each => each.value === chosen.value) ?? options.find(each => each.text === chosen.text);
+    (option ?? select.appendChild(chosen)).selected = true;
   }
 
   // All viewers share the live updates, so stack frames and user names come from the page as an admin receives it.
@@ -218,6 +242,7 @@ import { merge, parse } from "./merge.js";
   initializeDrills().catch(() => {}); // The connection banner already reports an unavailable server.
   document.addEventListener("visibilitychange", onVisibilityChange);
   handleCommands(loadDrillForms);
+  adminKey.onChange(refreshDrillForms);
   setInterval(() => { if (!source) poll(); }, hiddenPollInterval);
   setInterval(() => {
     if (!source) return;

@@ -15,6 +15,11 @@ namespace AspireElection.Dashboard.Drills;
 /// </remarks>
 internal sealed class AdminSession(PageSettings settings)
 {
+    /// <summary>The remedy for a visitor whose key <see cref="IsExpiredKey"/> recognizes.</summary>
+    public const string AccessHasEnded =
+        "Your admin access ended when the election page restarted. " +
+        "Open the newest dashboard-admin: link in the console.";
+
     private const int MaxUnusedLinks = 16;
 
     private readonly string _key = settings.Policy is null ? CreateSecret() : "policy";
@@ -32,6 +37,10 @@ internal sealed class AdminSession(PageSettings settings)
     /// <summary>Whether <paramref name="key"/> is the admin key, which is valid until this process exits.</summary>
     public bool IsValidKey(string? key) => IsEnabled && key is not null && SecretsEqual(key, _key);
 
+    /// <summary>Whether a visitor has a key that this process has not issued.</summary>
+    public bool IsExpiredKey(string? key) =>
+        IsEnabled && settings.Policy is null && !string.IsNullOrEmpty(key) && !IsValidKey(key);
+
     /// <summary>
     /// Exchanges the token of an admin link for the admin key. Returns null if the token is wrong or already used.
     /// </summary>
@@ -40,7 +49,15 @@ internal sealed class AdminSession(PageSettings settings)
         if (!IsEnabled || token is null)
             return null;
         lock (_gate)
-            return _unusedTokens.RemoveAll(t => SecretsEqual(t, token)) > 0 ? _key : null;
+        {
+            if (_unusedTokens.RemoveAll(t => SecretsEqual(t, token)) == 0)
+                return null;
+        }
+
+        if (token == settings.Admin.Page)
+            settings.Admin.OnPageTokenUsed?.Invoke();
+
+        return _key;
     }
 
     /// <summary>

@@ -12,6 +12,9 @@ internal sealed class AdminTokens(string? page, string? workers)
     /// <summary>The admin token of the workers. If null, the election page cannot authenticate to them.</summary>
     public string? Workers => workers;
 
+    /// <summary>Called when the admin link with <see cref="Page"/> is redeemed.</summary>
+    public Action? OnPageTokenUsed { get; init; }
+
     /// <summary>The names of the environment variables whose admin token is not set.</summary>
     public IReadOnlyList<string> Missing =>
         [

@@ -62,7 +62,7 @@ internal static class DrillEndpoints
             : RejectAsync(
                 page,
                 "This admin link is invalid, was already used, or was issued before the election page restarted. " +
-                "An admin can create a new one with 'Create admin link'.",
+                "Open the newest dashboard-admin: link in the console, or ask an admin to select 'Create admin link'.",
                 StatusCodes.Status401Unauthorized);
     }
 
@@ -70,12 +70,14 @@ internal static class DrillEndpoints
     {
         http.Response.Headers.CacheControl = "no-store";
         var key = (string?)http.Request.Headers[KeyHeader];
-        return await page.Get<AdminSession>().IsAuthorizedAsync(http, key)
-            ? await page.RenderAsync<DrillsSection>(
-                StatusCodes.Status200OK,
-                (nameof(DrillsSection.Range), RangeOf(http.Request.Query["range"])),
-                (nameof(DrillsSection.Key), key))
-            : Results.StatusCode(StatusCodes.Status403Forbidden);
+        var session = page.Get<AdminSession>();
+        var isAdmin = await session.IsAuthorizedAsync(http, key);
+        // A refusal also has the section, so that an open page replaces its buttons with the remedy.
+        return await page.RenderAsync<DrillsSection>(
+            isAdmin ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
+            (nameof(DrillsSection.Range), RangeOf(http.Request.Query["range"])),
+            (nameof(DrillsSection.Key), isAdmin ? key : null),
+            (nameof(DrillsSection.HasAccessEnded), session.IsExpiredKey(key)));
     }
 
     private static async Task<IResult> CreateLinkAsync(HttpContext http, ElectionPage page)
@@ -90,7 +92,7 @@ internal static class DrillEndpoints
                     nameof(AdminLinkPage.Address),
                     $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}" +
                     $"?token={session.CreateLinkToken()}"))
-            : await RejectAsync(page, AccessDenied(page), StatusCodes.Status403Forbidden);
+            : await RejectAsync(page, AccessDenied(page, form), StatusCodes.Status403Forbidden);
     }
 
     private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page)
@@ -99,7 +101,8 @@ internal static class DrillEndpoints
         if (!await page.Get<AdminSession>().IsAuthorizedAsync(http, form[DrillSubmission.KeyField]))
         {
             var isForged = page.Get<PageSettings>().Policy is not null && RequestOrigin.IsCrossOrigin(http.Request);
-            return await RejectAsync(page, isForged ? CrossOrigin : AccessDenied(page), StatusCodes.Status403Forbidden);
+            return await RejectAsync(
+                page, isForged ? CrossOrigin : AccessDenied(page, form), StatusCodes.Status403Forbidden);
         }
 
         var range = RangeOf(form[DrillSubmission.RangeField]);
@@ -199,9 +202,15 @@ internal static class DrillEndpoints
 
     private static TimelineRange RangeOf(string? name) => TimelineRange.Find(name) ?? TimelineRange.Default;
 
-    private static string AccessDenied(ElectionPage page) => page.Get<PageSettings>().IsEmbedded
-        ? "Commands require admin access to the election page."
-        : "Commands and failover tests require admin access to the election page.";
+    private static string AccessDenied(ElectionPage page, IFormCollection form)
+    {
+        if (page.Get<AdminSession>().IsExpiredKey(form[DrillSubmission.KeyField]))
+            return AdminSession.AccessHasEnded;
+
+        return page.Get<PageSettings>().IsEmbedded
+            ? "Commands require admin access to the election page."
+            : "Commands and failover tests require admin access to the election page.";
+    }
 
     private const string TooManyTests = "Too many commands and failover tests are running. Wait for them to finish.";
 

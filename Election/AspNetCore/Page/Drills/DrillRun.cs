@@ -32,9 +32,18 @@ internal sealed record DrillRun
     /// <summary>The leader when the failover test started, or null if none was known.</summary>
     public string? PreviousLeader { get; init; }
 
+    /// <summary>Whether the fault is injected into the leader. Only then can it be credited with a change.</summary>
+    public bool TargetsLeader { get; init; }
+
+    /// <summary>Whether a scorecard measures the leaderless time, so that the history's value is not shown.</summary>
+    public bool IsPolled { get; init; }
+
+    /// <summary>The scorecard's upper bound of the leaderless time, or null until it is measured.</summary>
+    public TimeSpan? PolledGap { get; init; }
+
     public DrillState State { get; init; } = DrillState.Asked;
 
-    /// <summary>The leader that was elected after the failover test started, or null until there is one.</summary>
+    /// <summary>The leader that was elected because of the failover test, or null.</summary>
     public Leader? NextLeader { get; init; }
 
     /// <summary>A one-line description of the failover test's result, unless the result is a new leader.</summary>
@@ -54,10 +63,10 @@ internal enum DrillState
     /// </summary>
     Watched,
 
-    /// <summary>A new term started after the fault was injected.</summary>
+    /// <summary>The fault has ended the term of its target, and a new term has started.</summary>
     Changed,
 
-    /// <summary>No new term started before the failover test timed out.</summary>
+    /// <summary>No new term started in time, or the failover test is not its cause.</summary>
     Unchanged,
 
     /// <summary>A node accepted the job command.</summary>

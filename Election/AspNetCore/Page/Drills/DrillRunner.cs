@@ -1,5 +1,4 @@
 using System.Net;
-using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
 
@@ -10,6 +9,7 @@ internal sealed class DrillRunner(
     PageSettings settings,
     ElectionMonitors monitors,
     DrillList list,
+    DrillWatcher watcher,
     NodeClient nodes,
     JobCommandSender jobCommands,
     TimeProvider clock,
@@ -42,6 +42,8 @@ internal sealed class DrillRunner(
             Node = target?.Id.NodeId,
             PreviousTerm = previous?.Term ?? 0,
             PreviousLeader = leader?.NodeId,
+            TargetsLeader = isLeader && submission.Job is null,
+            IsPolled = submission.IsPolled,
         }) is not { } drill)
         {
             return null;
@@ -59,8 +61,7 @@ internal sealed class DrillRunner(
         else if (await nodes.VerifyAsync(baseUrl, drill.Election, node, lifetime.ApplicationStopping) is { } error)
             MarkRejected(drill, $"not sent: {error}");
         else
-            await InjectFaultAsync(
-                drill, command => SendCommandAsync(baseUrl, drill, command, node, isLeader), isLeader, leaseDuration);
+            await InjectFaultAsync(drill, command => SendCommandAsync(baseUrl, drill, command, node), leaseDuration);
         return drill;
     }
 
@@ -93,7 +94,7 @@ internal sealed class DrillRunner(
                 $"not sent: the request reached {localNode.Id.NodeId}, which controls only itself; " +
                 $"open the election page of {node.NodeId}, or try again if a load balancer selects the node");
         else if (localNode.IsLeader)
-            await InjectFaultAsync(drill, _ => ResignAsync(localNode), isLeader: true, leaseDuration);
+            await InjectFaultAsync(drill, _ => ResignAsync(localNode), leaseDuration);
         else
             MarkRejected(drill, "rejected: the node is not the leader");
     }
@@ -109,14 +110,12 @@ internal sealed class DrillRunner(
     /// <summary>Sends a node the command that injects a fault, and starts waiting for the next term.</summary>
     /// <param name="drill">The failover test to run.</param>
     /// <param name="send">Sends the admin command. Returns an error, or null if the node accepted it.</param>
-    /// <param name="isLeader">Whether the target node is the leader.</param>
     /// <param name="leaseDuration">The lease duration of the election.</param>
-    private async Task InjectFaultAsync(
-        DrillRun drill, Func<string, Task<string?>> send, bool isLeader, TimeSpan leaseDuration)
+    private async Task InjectFaultAsync(DrillRun drill, Func<string, Task<string?>> send, TimeSpan leaseDuration)
     {
         leaseDuration = leaseDuration < MinLeaseDuration ? MinLeaseDuration : leaseDuration;
-        var timeout =
-            (drill.Duration ?? TimeSpan.Zero) + (isLeader ? 2 * leaseDuration : TimeSpan.Zero) + TimeoutMargin;
+        var failoverTime = drill.TargetsLeader ? 2 * leaseDuration : TimeSpan.Zero;
+        var timeout = (drill.Duration ?? TimeSpan.Zero) + failoverTime + TimeoutMargin;
         var path = drill.Kind.Name;
         if (drill.Duration is { } length)
             path += $"?for={(int)length.TotalSeconds}s";
@@ -124,8 +123,7 @@ internal sealed class DrillRunner(
         // Start monitoring the election before sending the fault, because the next leader may be elected before the
         // node's response arrives.
         using var rejected = new CancellationTokenSource();
-        var sentAt = clock.GetTimestamp();
-        var nextTerm = WaitForNextTermAsync(drill, sentAt, timeout, rejected.Token);
+        var nextTerm = watcher.WaitForResultAsync(drill, timeout, rejected.Token);
         var error = await send(path);
         if (error is null)
         {
@@ -147,8 +145,7 @@ internal sealed class DrillRunner(
     /// Sends a command to a worker and returns an error, or null if the worker accepted it or may have. A killed worker
     /// can exit before it responds.
     /// </summary>
-    private async Task<string?> SendCommandAsync(
-        Uri baseUrl, DrillRun drill, string command, CandidateId node, bool isLeader)
+    private async Task<string?> SendCommandAsync(Uri baseUrl, DrillRun drill, string command, CandidateId node)
     {
         try
         {
@@ -158,7 +155,7 @@ internal sealed class DrillRunner(
                 return NodeErrors.Rejection(status);
 
             // A worker kills itself as soon as its response has been received.
-            if (isLeader && drill.Kind == DrillKind.Kill)
+            if (drill.TargetsLeader && drill.Kind == DrillKind.Kill)
                 monitors.RecordKill(drill.Election, drill.PreviousTerm);
 
             return null;
@@ -176,44 +173,6 @@ internal sealed class DrillRunner(
             return null;
         }
     }
-
-    private async Task<DrillRun> WaitForNextTermAsync(
-        DrillRun drill, long sentAt, TimeSpan timeout, CancellationToken rejected)
-    {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(rejected, lifetime.ApplicationStopping);
-        try
-        {
-            while (true)
-            {
-                var change = monitors.Changed.Next;
-                var snapshot = monitors.SnapshotOf(drill.Election);
-                var elapsed = clock.GetElapsedTime(sentAt);
-                if (snapshot.Leader is { } leader && leader.Term > drill.PreviousTerm)
-                    return drill with { State = DrillState.Changed, NextLeader = leader };
-                if (elapsed >= timeout)
-                    return drill with
-                    {
-                        State = DrillState.Unchanged,
-                        Note = DescribeUnchanged(snapshot, drill, elapsed),
-                    };
-                await ChangeSignal.WaitAsync(change, timeout - elapsed, end.Token);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The node rejected the failover test or the host is stopping, so the test has no result.
-            return drill;
-        }
-    }
-
-    private static string DescribeUnchanged(MonitorSnapshot snapshot, DrillRun drill, TimeSpan elapsed) =>
-        snapshot switch
-        {
-            { Outage: not null } => "unknown: the election page cannot reach the store",
-            { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
-            _ when drill.PreviousLeader is null => "there is still no leader",
-            _ => $"no leader after {DisplayFormat.Duration(elapsed)}",
-        };
 
     private void MarkRejected(DrillRun drill, string reason) =>
         list.Replace(drill with { State = DrillState.Refused, Note = reason });

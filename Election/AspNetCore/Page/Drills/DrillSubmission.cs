@@ -32,6 +32,9 @@ internal sealed record DrillSubmission(
     /// <summary>The time to retry, as the admin API takes it, or null for another command.</summary>
     public string? ScheduledTime { get; init; }
 
+    /// <inheritdoc cref="DrillRun.IsPolled"/>
+    public bool IsPolled { get; init; }
+
     /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
     private string? Subject
     {
@@ -101,7 +104,7 @@ internal sealed record DrillSubmission(
 
         if (form[NodeField] == CurrentLeader)
             return new(snapshot.Election, kind, null, length, nonce);
-        var member = snapshot.Members.FirstOrDefault(m => m.Id.ToString() == form[NodeField]);
+        var member = DrillTargets.Find(snapshot, form[NodeField]);
         return member is null ? null : new(snapshot.Election, kind, member.Id, length, nonce);
     }
 }

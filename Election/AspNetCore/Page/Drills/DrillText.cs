@@ -1,5 +1,6 @@
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
+using AspireElection.History;
 
 namespace AspireElection.Dashboard.Drills;
 
@@ -32,6 +33,7 @@ internal static class DrillText
     public static string Result(DrillRun drill) => drill switch
     {
         { State: DrillState.Asked } => "sending the request…",
+        { State: DrillState.Watched, TargetsLeader: false } => "accepted; the target is not the leader…",
         { State: DrillState.Watched } => "accepted; waiting for the next leader…",
         { NextLeader: { } next } when next.NodeId == drill.PreviousLeader => $"{next.NodeId} became leader again",
         { NextLeader: { } next } => $"{next.NodeId} became leader",
@@ -39,14 +41,27 @@ internal static class DrillText
     };
 
     /// <summary>
-    /// Formats how long the election had no leader during a failover test. The time comes from the election's history,
-    /// whose entry arrives shortly after the new leader is elected.
+    /// Formats how long the election had no leader during a failover test. The time comes from the scorecard if it has
+    /// run the test, and otherwise from the history, whose entry arrives shortly after the new leader is elected.
     /// </summary>
-    public static string LeaderlessTime(DrillRun drill, IReadOnlyList<MonitorSnapshot> snapshots) =>
-        drill.NextLeader is { } next
-        && snapshots.FirstOrDefault(p => p.Election == drill.Election) is { } snapshot
-        && PlacedTransition.Place(snapshot.History, snapshot.Leader, DateTimeOffset.MaxValue)
-            .LastOrDefault(t => t.Transition.Term == next.Term) is { } placed
-            ? TransitionText.Gap(placed) ?? "unknown"
-            : "–";
+    public static string LeaderlessTime(DrillRun drill, IReadOnlyList<MonitorSnapshot> snapshots)
+    {
+        if (drill.NextLeader is not { } next)
+            return "–";
+
+        if (drill.IsPolled)
+            return drill.PolledGap is { } gap ? $"at most {UpperBound(gap)}" : "–";
+
+        var snapshot = snapshots.First(each => each.Election == drill.Election);
+        var placed = PlacedTransition.Place(snapshot.History, snapshot.Leader, DateTimeOffset.MaxValue)
+            .LastOrDefault(each => each.Transition.Term == next.Term);
+        return placed is null ? "–" : TransitionText.Gap(placed) ?? "unknown";
+    }
+
+    /// <summary>Formats a duration rounded up, so that it remains an upper bound.</summary>
+    public static string UpperBound(TimeSpan gap)
+    {
+        var step = gap < TimeSpan.FromSeconds(1) ? 1 : 100;
+        return GapText.Duration(Math.Ceiling(gap.TotalMilliseconds / step) * step);
+    }
 }

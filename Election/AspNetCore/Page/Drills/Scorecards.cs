@@ -26,6 +26,8 @@ internal sealed class Scorecards(
     /// <summary>How long to wait for the leader's first response to polling, allowing for a busy machine.</summary>
     private static readonly TimeSpan FirstResponseTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
+
     private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, Scorecard> _cards = new(StringComparer.Ordinal);
@@ -49,6 +51,7 @@ internal sealed class Scorecards(
             ? !last.IsComplete || !_cards.TryUpdate(election, started, last)
             : !_cards.TryAdd(election, started))
             return false;
+        monitors.Changed.Raise();
         _ = RunAsync(election, started);
         return true;
     }
@@ -116,7 +119,7 @@ internal sealed class Scorecards(
                 snapshot.HasOtherCandidates(leader, now) && snapshot.UnresponsiveSince(leader) is null)
                 return;
             monitors.Viewers.RecordView();
-            await Task.Delay(TimeSpan.FromMilliseconds(200), clock, timeout.Token);
+            await Task.Delay(CheckInterval, clock, timeout.Token);
         }
     }
 
@@ -136,31 +139,48 @@ internal sealed class Scorecards(
                 recorder.LeaderObserved, Task.Delay(FirstResponseTimeout, clock, lifetime.ApplicationStopping));
             // The leader may have changed while this method waited for its first response.
             await WaitUntilStableAsync(election);
-            var submitted = await runner.RunAsync(new DrillSubmission(
-                election, kind, null, kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null, FormNonces.Create()));
+            TimeSpan? duration = kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null;
+            var submitted = await runner.RunAsync(
+                new DrillSubmission(election, kind, null, duration, FormNonces.Create()) { IsPolled = true });
             DrillRun? drill;
             while ((drill = list.All.FirstOrDefault(d => d.Number == submitted?.Number))
                 is { State: DrillState.Asked or DrillState.Watched })
                 await ChangeSignal.WaitAsync(
                     monitors.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
+            if (drill is null)
+                return new(kind.Title, "–", "–", "too many failover tests were running");
+
             // Keep recording which node leads, because the faulted node may recover and still act as the leader.
-            await Task.Delay(
-                kind.HasDuration ? TimeSpan.FromSeconds(seconds) : snapshot.LeaseDuration,
-                clock,
-                lifetime.ApplicationStopping);
+            drill = await MeasureAsync(drill, recorder, duration ?? snapshot.LeaseDuration);
             return new(
-                drill is null ? kind.Title : DrillText.Title(drill),
-                submitted is not null && recorder.GapAfter(submitted.PreviousTerm) is { } gap
-                    ? DisplayFormat.Milliseconds(gap.TotalMilliseconds)
-                    : "–",
+                DrillText.Title(drill),
+                drill.PolledGap is { } gap ? DrillText.UpperBound(gap) : "–",
                 recorder.HasOverlap ? "**yes**" : "never",
-                drill is null ? "too many failover tests were running" : DrillText.Result(drill));
+                DrillText.Result(drill));
         }
         finally
         {
             await stop.CancelAsync();
             await recording;
         }
+    }
+
+    /// <summary>Publishes the leaderless time as soon as it is known, and returns after the given time.</summary>
+    private async Task<DrillRun> MeasureAsync(DrillRun drill, LeaderRecorder recorder, TimeSpan time)
+    {
+        var startedAt = clock.GetTimestamp();
+        while (clock.GetElapsedTime(startedAt) < time)
+        {
+            await Task.Delay(CheckInterval, clock, lifetime.ApplicationStopping);
+            var gap = recorder.GapAfter(drill.PreviousTerm);
+            if (gap == drill.PolledGap)
+                continue;
+
+            drill = drill with { PolledGap = gap };
+            list.Replace(drill);
+        }
+
+        return drill;
     }
 }
 

@@ -1,7 +1,7 @@
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
-using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Formatting;
 
@@ -11,7 +11,7 @@ internal static class HealthSummary
     public static string Format(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)
     {
         var nodes = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes") + snapshot.MemberNotes(now);
-        var paused = snapshot.Jobs.Count(j => j.IsPaused && j.Status != LeaderJobStatus.Removed);
+        var paused = JobLine.AllOf(snapshot, now).Count(job => job.IsPaused);
         return $"{nodes}, {LastChange(timeline)}" +
             (paused > 0 ? $", {DisplayFormat.Count(paused, "job", "jobs")} paused" : "");
     }

@@ -10,10 +10,12 @@ namespace AspireElection.Dashboard.Incidents;
 internal static class IncidentExport
 {
     public static void MapIncidentExport(this RouteGroupBuilder group, ElectionPage page) =>
-        group.MapGet($"/{PageLinks.IncidentPath}", (HttpContext http) =>
-            Export(http, page.Get<ElectionMonitors>(), page.Get<TimeProvider>()));
+        group.MapGet(
+            $"/{PageLinks.IncidentPath}",
+            PageEndpoints.ToDelegate(http =>
+                ExportAsync(http, page.Get<ElectionMonitors>(), page.Get<TimeProvider>())));
 
-    private static IResult Export(HttpContext http, ElectionMonitors monitors, TimeProvider clock)
+    private static async Task<IResult> ExportAsync(HttpContext http, ElectionMonitors monitors, TimeProvider clock)
     {
         http.Response.Headers.CacheControl = "no-store";
         var snapshots = monitors.Snapshots;
@@ -28,6 +30,13 @@ internal static class IncidentExport
             return PlainText(
                 "The 'term' parameter must be a term number. Omit it to export the latest leader change.",
                 StatusCodes.Status400BadRequest);
+        // Partitions are read only while the page has viewers, and a script that exports is the only one.
+        if (snapshot.Outage is null)
+        {
+            await monitors.RefreshAsync(snapshot.Election);
+            snapshot = monitors.SnapshotOf(snapshot.Election);
+        }
+
         if (snapshot.History.Count == 0 && snapshot.HistoryError is { } error)
             return PlainText(
                 $"The history of {snapshot.Election} is unavailable: {error}", StatusCodes.Status503ServiceUnavailable);

@@ -1,4 +1,5 @@
 using AspireElection.Dashboard.Formatting;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
@@ -61,19 +62,20 @@ internal static class IncidentReport
             _ => $"the leader is unknown because {Markdown.Escape(last.Reason)}",
         };
         var members = DisplayFormat.Count(snapshot.Members.Count, "member", "members") + snapshot.MemberNotes(now);
-        return $"As of {DisplayFormat.Iso(now)}: {leadership}; {members}; {Jobs(snapshot)}.";
+        return $"As of {DisplayFormat.Iso(now)}: {leadership}; {members}; {Jobs(JobLine.AllOf(snapshot, now))}.";
     }
 
-    private static string Jobs(MonitorSnapshot snapshot) =>
-        DisplayFormat.Count(snapshot.Jobs.Count, "job", "jobs")
-        + (ListJobs(snapshot, ", failed", j => j.Status == LeaderJobStatus.Failed) ?? ", none failed")
-        + ListJobs(snapshot, "; paused", j => j.IsPaused && j.Status != LeaderJobStatus.Removed)
-        + ListJobs(snapshot, "; disabled", j => j.Status == LeaderJobStatus.Disabled);
+    private static string Jobs(List<JobLine> all) =>
+        DisplayFormat.Count(all.Count, "job", "jobs")
+        + (ListJobs(all, ", failed", j => j.State.Status == LeaderJobStatus.Failed) ?? ", none failed")
+        + ListJobs(all, "; paused", j => j.IsPaused)
+        + ListJobs(all, "; disabled", j => j.State.Status == LeaderJobStatus.Disabled)
+        + ListJobs(all, "; unreadable", j => j.IsUnreadable);
 
-    private static string? ListJobs(MonitorSnapshot snapshot, string label, Func<JobState, bool> predicate)
+    private static string? ListJobs(List<JobLine> all, string label, Predicate<JobLine> predicate)
     {
-        var jobs = snapshot.Jobs.Where(predicate).ToList();
-        var named = jobs.Take(MaxListedJobs).Select(j => Markdown.Escape(j.Job));
+        var jobs = all.FindAll(predicate);
+        var named = jobs.Take(MaxListedJobs).Select(j => Markdown.Escape(j.Name));
         var more = jobs.Count > MaxListedJobs ? $" and {jobs.Count - MaxListedJobs} more" : "";
         return jobs.Count == 0 ? null : $"{label}: {string.Join(", ", named)}{more}";
     }

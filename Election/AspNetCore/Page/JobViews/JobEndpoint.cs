@@ -20,7 +20,8 @@ internal static class JobEndpoint
         string? election = http.Request.Query[DrillSubmission.ElectionField];
         string? name = http.Request.Query[DrillSubmission.JobField];
         await monitors.RecordViewAsync();
-        var key = await page.Get<AdminSession>().GetKeyAsync(http);
+        var session = page.Get<AdminSession>();
+        var key = await session.GetKeyAsync(http);
         var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, monitors);
         // The replica that rendered the link may know of a job that this one has not read yet.
         if (FindSnapshot()?.HasJob(name) == false)
@@ -39,6 +40,7 @@ internal static class JobEndpoint
             (nameof(JobPage.Runs), await page.Get<JobRunsReader>().ReadAsync(job)),
             (nameof(JobPage.Now), now),
             (nameof(JobPage.Key), key),
+            (nameof(JobPage.HasAccessEnded), session.IsExpiredKey(http.Request.Headers[DrillEndpoints.KeyHeader])),
             (nameof(JobPage.Receipt), receipt?.Text));
 
         MonitorSnapshot? FindSnapshot() => monitors.Snapshots.FirstOrDefault(each => each.Election == election);

@@ -8,6 +8,9 @@ namespace AspireElection.Dashboard.JobViews;
 /// <param name="Site">Where it was thrown, or null if that was not recorded.</param>
 internal sealed record JobFailure(string Message, string? Type, ErrorSite? Site)
 {
+    /// <summary>The ID of the node on which the error occurred, or null if that was not recorded.</summary>
+    public string? Node { get; private init; }
+
     /// <summary>Returns null if the job has no such error.</summary>
     public static JobFailure? Of(JobState? job)
     {
@@ -17,6 +20,6 @@ internal sealed record JobFailure(string Message, string? Type, ErrorSite? Site)
         var run = PastRun.LastFailureOf(job!.LastRuns);
         // The partition of a service records no runs, and only the site of its last failure.
         var site = job is { LastRuns: [], View.ErrorSites: [var only] } ? only : job.View.FindSite(run);
-        return new(message, run?.ErrorType ?? site?.Type, site);
+        return new(message, run?.ErrorType ?? site?.Type, site) { Node = run?.Node ?? job.LastNode };
     }
 }

@@ -36,6 +36,12 @@ public sealed record JobLine(string Election, JobState State)
     /// <summary>Whether the work has failed or has another problem. Such a line is never collapsed.</summary>
     public bool NeedsAttention { get; private init; }
 
+    /// <summary>Whether a pause holds the work back. That of a removed job has no effect.</summary>
+    internal bool IsPaused => State.IsPaused && State.Status != LeaderJobStatus.Removed;
+
+    /// <summary>Whether the last read of the partitions has failed, so that the state may be out of date.</summary>
+    internal bool IsUnreadable { get; private init; }
+
     /// <summary>The current failure of the job or of its first failed partition, or null.</summary>
     internal JobFailure? Failure { get; private init; }
 
@@ -77,6 +83,7 @@ public sealed record JobLine(string Election, JobState State)
         {
             IsPartitioned = true,
             Map = work.Map,
+            IsUnreadable = work.Error is not null,
             NeedsAttention = work.NeedsAttention || state.Status == LeaderJobStatus.Failed,
             Failure = work.Failures.Select(failed => failed.Details).FirstOrDefault(details => details is not null),
         };

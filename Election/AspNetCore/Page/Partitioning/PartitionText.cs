@@ -1,4 +1,5 @@
 using AspireElection.Dashboard.Formatting;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Partitions;
 using AspireElection.Stores;
 
@@ -35,7 +36,10 @@ internal static class PartitionText
     };
 
     /// <summary>Describes the state of a partition, for example <c>running on a, moving to b</c>.</summary>
-    public static string State(PartitionMap map, PartitionState partition)
+    /// <param name="map">The map that has the partition.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="failure">Its error, or null if that has not been read.</param>
+    public static string State(PartitionMap map, PartitionState partition, JobFailure? failure)
     {
         var successor = partition.Successor is { } next ? Node(map, next) : null;
         if (partition.Owner is not { } owner)
@@ -49,6 +53,8 @@ internal static class PartitionText
         {
             PartitionStatus.Owned when map.IsPaused => $"owned by {Node(map, owner)}, paused",
             PartitionStatus.Owned => $"owned by {Node(map, owner)}, not running",
+            PartitionStatus.Failed when partition.HasFailedEarlier && failure?.Node != owner.NodeId =>
+                $"failed {(failure?.Node is { } node ? $"on {node}" : "earlier")}, now owned by {Node(map, owner)}",
             _ => $"{Status(partition.Status)} on {Node(map, owner)}",
         };
         return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;

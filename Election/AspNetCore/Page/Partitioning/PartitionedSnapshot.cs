@@ -33,6 +33,10 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>The verdict on the stored map, or null if that is outdated or retired.</summary>
     internal JobStanding? Standing =>
         Error is null && !IsRetired && Map is not null ? WorkHealth.Assess(StoredFacts.Of(Map, IsService)) : null;
+
+    /// <summary>Returns the error of a partition if it is among <see cref="Failures"/>, and otherwise null.</summary>
+    internal JobFailure? FailureOf(PartitionState partition) =>
+        Failures.FirstOrDefault(failure => failure.Partition == partition)?.Details;
 }
 
 /// <summary>A failed partition and its error, which is null if it was not recorded or could not be read.</summary>

@@ -39,12 +39,13 @@ internal sealed class JobJournal(
 
     /// <summary>Records the start of an attempt, without retrying: the run matters more than its status.</summary>
     /// <returns>The function that records the attempt's progress.</returns>
-    public async Task<Func<double, Task>> RecordStartAsync(JobRun run, RunReason reason, DateTimeOffset now)
+    public async Task<Func<double, Task>> RecordStartAsync(
+        JobRun run, RunReason reason, DateTimeOffset now, DateTimeOffset? requestedAt = null)
     {
         lock (Gate)
         {
             _running = run;
-            Draft = Draft.WithStart(run, reason, now);
+            Draft = Draft.WithStart(run, reason, now, requestedAt);
         }
 
         await Writer.TryWriteAsync();

@@ -31,10 +31,16 @@ internal static class JobRecording
     /// earlier release would repeat a job that it finds running, with a new scheduled time. If that release takes over,
     /// it drops the plan's mark of the retry, and the next upgraded leader repeats the retry.
     /// </summary>
-    public static RecordDraft WithStart(this RecordDraft draft, JobRun run, RunReason reason, DateTimeOffset now)
+    public static RecordDraft WithStart(
+        this RecordDraft draft, JobRun run, RunReason reason, DateTimeOffset now, DateTimeOffset? requestedAt = null)
     {
         if (run.Cause != RunCause.Retry)
-            return draft.Start(now, keepsError: reason != RunReason.Schedule) with { BeforeRun = draft.State };
+        {
+            // A later attempt still serves the request that has started its run.
+            requestedAt ??= run.Attempts > 1 ? draft.State.RequestedAt : null;
+            var requested = draft.With(draft.State with { RequestedAt = requestedAt });
+            return requested.Start(now, keepsError: reason != RunReason.Schedule) with { BeforeRun = draft.State };
+        }
 
         var attempt = WithTime(draft.Describe(now), run) with { Outcome = PastRun.Interrupted };
         return draft with { RunningRetry = new(RunIds.ParseRetry(run.Id), attempt) };
@@ -44,6 +50,9 @@ internal static class JobRecording
     {
         var started = draft.RunningRetry?.Attempt.Started ?? draft.State.LastRun!.Value;
         var attempt = WithTime(draft.Describe(started, result, result.JobOutcomeName), run);
+        if (run.Cause != RunCause.Retry)
+            attempt = attempt with { RequestedAt = draft.State.RequestedAt };
+
         var state = run.Cause == RunCause.Retry ? draft.State : GetStateAfter(draft, result, attempt);
         var record = result.Outcome == RunOutcome.Skipped ? draft.Record : draft.Record.WithAttempt(attempt);
         return draft with

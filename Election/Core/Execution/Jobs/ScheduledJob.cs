@@ -178,11 +178,12 @@ internal sealed class ScheduledJob : ActiveWork
         var now = Moment.Of(Term.Clock);
         _result = null;
         _hasUnreadableRecord = false;
+        var requestedAt = FindRequestTime();
         Plan = JobRules.Start(Plan, reason, now);
         var run = Plan.Running!;
         UpdateJournal();
         InterruptedRun = _job.Policy.Allows(retries: 1) && run.Cause != RunCause.Retry ? run : null;
-        var report = await _journal.RecordStartAsync(run, reason, now.Wall);
+        var report = await _journal.RecordStartAsync(run, reason, now.Wall, requestedAt);
         OnRecorded();
         var result = await AttemptAsync(run, reason, report);
         Slot.OnReturned();
@@ -207,6 +208,17 @@ internal sealed class ScheduledJob : ActiveWork
 
     private JobPlan Restore(Commands commands, Moment now) =>
         JobRules.Restore(_journal.History, _job.Schedule, _job.Policy, _position, commands, now);
+
+    /// <summary>Returns when the request that the next run serves was made, or null if none waits.</summary>
+    private DateTimeOffset? FindRequestTime()
+    {
+        if (Plan.Requests.Latest is not { } request)
+            return null;
+
+        var commands = _takesCommands ? Term.Context.Commands.For(_job, Key) : default;
+        var isStoredRequest = request.Id == RunIds.OfRequest(commands.Request);
+        return (isStoredRequest ? commands.RequestMadeAt : null) ?? request.Time;
+    }
 
     private JobResult WithReturn(JobResult result) => result with
     {

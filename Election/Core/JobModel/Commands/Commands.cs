@@ -20,6 +20,9 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
     /// <summary>When <see cref="Request"/> was made. Earlier releases do not store that.</summary>
     public DateTimeOffset? RequestedAt { get; init; }
 
+    /// <inheritdoc cref="RunRequest.MadeAt"/>
+    public DateTimeOffset? RequestMadeAt { get; init; }
+
     /// <inheritdoc cref="RunRequest.IsRepair"/>
     public bool IsRepair { get; init; }
 
@@ -57,6 +60,10 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     /// <summary>The <see cref="JobContext.ScheduledTime"/> of a run that serves no unfinished occurrence.</summary>
     public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <summary>When the request was made, if <see cref="At"/> is the time of an earlier run. For display.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? MadeAt { get; init => field = JobState.NullIfImplausible(value); }
 
     /// <summary>
     /// Whether the request is only for an unfinished occurrence, so that a partition which has finished that since does

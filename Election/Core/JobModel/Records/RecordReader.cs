@@ -140,6 +140,7 @@ internal static class RecordReader
                 Term = state.LastTerm,
                 Outcome = PastRun.Interrupted,
                 ScheduledTime = state.Plan?.Current?.Time,
+                RequestedAt = state.RequestedAt,
                 Attempts = state.Plan?.Current?.Attempts ?? 0,
             });
         }

@@ -25,7 +25,8 @@ internal static class MapBuilder
         PartitionState Describe(int slot, int index)
         {
             var (key, planned, holder) = (plan.Keys[slot]!, plan.Assignments[slot], members.HolderOf(slot));
-            var status = holder?.Report.StateOf(slot) switch
+            var reported = holder?.Report.StateOf(slot);
+            var status = reported switch
             {
                 SlotState.Running => PartitionStatus.Running,
                 SlotState.Failed or SlotState.FailedEarlier => PartitionStatus.Failed,
@@ -38,6 +39,7 @@ internal static class MapBuilder
                 OwnerAddress = holder?.Report.Address,
                 Successor = isAsPlanned ? planned.Successor : planned.Owner,
                 IsMoving = isAsPlanned && planned.IsMoving,
+                HasFailedEarlier = reported == SlotState.FailedEarlier,
             };
         }
     }

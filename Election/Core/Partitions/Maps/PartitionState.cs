@@ -15,4 +15,7 @@ public sealed record PartitionState(string Key, int Index, PartitionStatus Statu
 
     /// <summary>Gets a value indicating whether the partition is being handed to <see cref="Successor"/>.</summary>
     public bool IsMoving { get; init; }
+
+    /// <summary>Whether the failure precedes the owner's term, so that it may have happened on another node.</summary>
+    internal bool HasFailedEarlier { get; init; }
 }

@@ -45,6 +45,7 @@ internal sealed class DashboardInProcess : IAsyncDisposable
     {
         var problems = new List<string>();
         var environment = variables.ToDictionary(v => v.Split('=', 2)[0], string? (v) => v.Split('=', 2)[1]);
+        environment.TryAdd("DASHBOARD_USED_LINKS", "none");
         var settings = DashboardSettings.Read(["--lock-dir", folder], environment.GetValueOrDefault, problems);
         Assert.Empty(problems);
         var dashboard = new DashboardInProcess(settings! with { DrillTimeout = drillTimeout }, store, environment);

@@ -1,0 +1,42 @@
+namespace AspireElection.Tests.AppHost;
+
+/// <summary>Tests the admin link that the AppHost prints, together with the real Aspire dashboard.</summary>
+[Collection("aspire")]
+public sealed class AspireAdminLinkTests(AspireRun run)
+{
+    [Fact]
+    public async Task Links_of_the_Aspire_dashboard_keep_the_commands_and_a_restart_replaces_the_admin_link()
+    {
+        await run.ElectionAsync();
+        var used = await run.WaitForAdminLinkAsync();
+        var admin = await run.Browser.NewPageAsync();
+        await admin.GotoAsync(used);
+        await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
+        var aspire = await run.OpenAsync("/");
+        await aspire.SetViewportSizeAsync(1280, 960);
+
+        await FollowAsync(aspire, "alerts", "Runs", admin);
+        await AspireRun.Expect(Button(admin, "Pause alerts")).ToBeVisibleAsync();
+        await FollowAsync(aspire, "dashboard", "Election", admin);
+        await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
+
+        await AspireRun.RowOf(aspire, "dashboard").GetByTitle("Actions").ClickAsync();
+        await AspireRun.ClickCommandAsync(aspire, "Restart");
+
+        await AspireRun.Expect(admin.GetByText("Open the newest dashboard-admin: link")).ToBeVisibleAsync();
+        await admin.GotoAsync(used);
+        await AspireRun.Expect(admin.Locator("h1")).ToContainTextAsync("already used");
+        await admin.GotoAsync(await run.WaitForAdminLinkAsync(after: used));
+        await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
+        await admin.CloseAsync();
+        await aspire.CloseAsync();
+    }
+
+    private static async Task FollowAsync(IPage aspire, string resource, string name, IPage tab)
+    {
+        var link = AspireRun.RowOf(aspire, resource).GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
+        await tab.GotoAsync((await link.GetAttributeAsync("href"))!);
+    }
+
+    private static ILocator Button(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name });
+}

@@ -1,0 +1,52 @@
+using System.Text.RegularExpressions;
+using AspireElection.Tests.AppHost;
+
+namespace AspireElection.Tests.Page;
+
+/// <summary>Tests the commands for the demo's jobs and partitions.</summary>
+public sealed class DemoJobTests
+{
+    [Fact]
+    public async Task An_admin_runs_one_partition_of_the_job_and_learns_why_the_service_has_no_such_button()
+    {
+        await using var demo = await LocalDemo.CreateAsync();
+        var browser = await demo.StartAsync("n1");
+        var page = browser.Page;
+        var service = await FindKeyAsync(page, "counters", "contoso");
+        await AspireRun.Expect(service.GetByText("no run to request")).ToBeVisibleAsync();
+        var job = await FindKeyAsync(page, "invoices", "contoso");
+
+        await job.GetByRole(AriaRole.Button, new() { Name = "Run this partition" }).ClickAsync();
+
+        await AspireRun.Expect(page.Locator(".last-test"))
+            .ToContainTextAsync(new Regex(@"invoices on n1 at \d\d:\d\d:\d\d UTC"));
+        await job.GetByRole(AriaRole.Link, new() { Name = "invoices", Exact = true }).ClickAsync();
+        await AspireRun.Expect(page.Locator("#recent tbody tr", new() { HasText = "requested" }).Locator(".keys"))
+            .ToHaveTextAsync("contoso");
+        browser.AssertNoBrowserErrors();
+    }
+
+    [Fact]
+    public async Task The_last_command_of_a_job_has_its_time()
+    {
+        await using var demo = await LocalDemo.CreateAsync();
+        var page = (await demo.StartAsync("n1")).Page;
+        await page.GetByRole(AriaRole.Link, new() { Name = "alerts", Exact = true }).ClickAsync();
+        var before = DateTimeOffset.UtcNow.AddSeconds(-1);
+
+        await page.GetByRole(AriaRole.Button, new() { Name = "Pause alerts" }).ClickAsync();
+
+        var time = page.Locator("#notes p", new() { HasText = "Last command" }).Locator("time");
+        await AspireRun.Expect(time).ToBeVisibleAsync();
+        var shown = DateTimeOffset.Parse((await time.GetAttributeAsync("datetime"))!, null);
+        Assert.InRange(shown, before, DateTimeOffset.UtcNow);
+    }
+
+    private static async Task<ILocator> FindKeyAsync(IPage page, string work, string key)
+    {
+        var section = page.GetByRole(AriaRole.Region, new() { Name = $"Partitions of {work}" });
+        await section.GetByLabel("Owner of key").FillAsync(key);
+        await section.GetByRole(AriaRole.Button, new() { Name = "Find" }).ClickAsync();
+        return section;
+    }
+}

@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
+
+namespace AspireElection.Tests.Page;
+
+/// <summary>
+/// The demo's page and workers as processes on the file store, with a browser. It needs neither Aspire nor a server.
+/// </summary>
+internal sealed class LocalDemo : IAsyncDisposable
+{
+    private const string PageToken = "token-of-the-page-of-a-test";
+    private const string PageName = "page";
+
+    private readonly LockFolder folder = new();
+    private readonly Dictionary<string, Process> processes = [];
+    private readonly ConcurrentQueue<string> output = [];
+    private readonly int port = FreePorts.Next();
+    private readonly Chromium chromium;
+
+    private LocalDemo(Chromium chromium) => this.chromium = chromium;
+
+    public Uri AdminLink => new($"http://127.0.0.1:{port}/admin?token={PageToken}");
+
+    /// <summary>The default is long, so that a lease does not expire on a busy machine.</summary>
+    public string LeaseDuration { get; set; } = "30s";
+
+    public static async Task<LocalDemo> CreateAsync() => new(await Chromium.StartAsync());
+
+    /// <summary>Starts the page and the workers, of which the first leads, and opens the admin link.</summary>
+    public async Task<ElectionPage> StartAsync(params string[] workers)
+    {
+        await StartPageAsync();
+        var browser = await OpenAsync(AdminLink);
+        foreach (var worker in workers)
+        {
+            StartWorker(worker);
+            await AspireRun.Expect(browser.Page.GetByRole(AriaRole.Rowheader, new() { Name = worker }))
+                .ToBeVisibleAsync(new() { Timeout = (float)Wait.Startup.TotalMilliseconds });
+            await AspireRun.Expect(browser.Page.Locator(".leader .name")).ToHaveTextAsync(workers[0]);
+        }
+
+        await browser.Page.ReloadAsync();
+        await AspireRun.Expect(browser.Page.GetByLabel("Target")).ToBeVisibleAsync();
+        return browser;
+    }
+
+    /// <summary>Opens an address in a new browser profile.</summary>
+    public Task<ElectionPage> OpenAsync(Uri address) =>
+        ElectionPage.OpenAsync(chromium, address, 1280, ColorScheme.Light, script: true);
+
+    public void StartWorker(string node) =>
+        Start(node, "Workers", "--node-id", node, "--lease-duration", LeaseDuration);
+
+    public async Task RestartPageAsync()
+    {
+        processes[PageName].Kill();
+        await WaitForExitAsync(PageName);
+        output.Clear();
+        await StartPageAsync();
+    }
+
+    public async Task WaitForExitAsync(string name)
+    {
+        await processes[name].WaitForExitAsync().WaitAsync(AspireRun.WaitTimeout);
+        processes.Remove(name, out var process);
+        process!.Dispose();
+    }
+
+    /// <summary>Returns the rest of the first printed line that has the prefix.</summary>
+    public Task<string> WaitForLineAsync(string prefix) =>
+        Wait.UntilAsync<string>($"the line '{prefix}…'", Wait.Startup, () => Task.FromResult((
+            output.FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..],
+            string.Join('\n', output.TakeLast(5)))));
+
+    public async ValueTask DisposeAsync()
+    {
+        await chromium.DisposeAsync();
+        foreach (var (name, process) in processes.ToList())
+        {
+            process.Kill();
+            await WaitForExitAsync(name);
+        }
+
+        folder.Dispose();
+    }
+
+    private async Task StartPageAsync()
+    {
+        Start(PageName, "Dashboard", "--port", $"{port}");
+        await WaitForLineAsync("Election page for ");
+    }
+
+    private void Start(string name, string project, params string[] flags)
+    {
+        // The build output has one folder per project, with one subfolder per configuration.
+        var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
+        var assembly = Path.Combine(own.Parent!.Parent!.FullName, project, own.Name, $"{project}.dll");
+        var store = Path.Combine(folder.Path, "store");
+        var start = new ProcessStartInfo("dotnet", [assembly, "--store", "file", "--lock-dir", store, .. flags])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment =
+            {
+                ["DASHBOARD_ADMIN_TOKEN"] = PageToken,
+                ["DASHBOARD_USED_LINKS"] = Path.Combine(folder.Path, "links"),
+                ["ELECTION_ADMIN_TOKEN"] = "token-of-the-workers-of-a-test",
+            },
+        };
+        var process = Process.Start(start)!;
+        processes.Add(name, process);
+        process.OutputDataReceived += (_, line) => output.Enqueue(line.Data ?? "");
+        process.ErrorDataReceived += (_, line) => output.Enqueue(line.Data ?? "");
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+    }
+}
