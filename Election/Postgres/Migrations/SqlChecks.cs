@@ -11,6 +11,13 @@ internal static class SqlChecks
     public static bool Allows(this SqlMigration file, SqlCheck check) =>
         AllowMarker.Read(file.Sql).Any(allowed => allowed.Name == NameOf(check));
 
+    /// <summary>Throws the <see cref="Refusal"/>, unless the file overrides the check.</summary>
+    public static void Refuse(this SqlMigration file, SqlCheck check, int? line, string problem)
+    {
+        if (!file.Allows(check))
+            throw file.Refusal(check, line, problem);
+    }
+
     /// <summary>Creates the error of a failed check, which ends with the marker that overrides it.</summary>
     /// <param name="file">The refused file.</param>
     /// <param name="check">The check that the file has failed.</param>

@@ -13,8 +13,10 @@ public sealed partial record SqlMigration(string File, string Sql)
 {
     internal const string NotRenamedMarker = "-- aspire-election:not-renamed";
 
+    /// <summary>What Flyway appends to the name of a script for the file with its settings.</summary>
+    internal const string SettingsExtension = ".conf";
+
     private const string Extension = ".sql";
-    private const int NumberWidth = 40;
 
     /// <summary>
     /// A hash that detects a change after the file was applied. The marker lines are excluded, so that they can be
@@ -43,68 +45,93 @@ public sealed partial record SqlMigration(string File, string Sql)
     /// </summary>
     internal bool HasInvalidBytes { get; private init; }
 
+    /// <summary>The folder from which the file was read, or null.</summary>
+    internal SqlFolder? Folder { get; init; }
+
+    /// <summary>The text of the <c>.conf</c> file beside this one, or an empty string.</summary>
+    internal string FlywaySettings { get; init; } = "";
+
     /// <summary>
-    /// Reads the <c>.sql</c> files of a folder, ordered by name with numbers compared by value. Subfolders and names
-    /// that begin with a dot are ignored.
+    /// Reads the <c>.sql</c> files of a folder, ordered by name with versions compared as lists of numbers, and
+    /// <c>R__</c> files last. Names that begin with a dot are ignored. Subfolders are not read, and a step fails if
+    /// they have files that it would skip.
     /// </summary>
     /// <param name="folder">An absolute path, or one relative to the application's folder.</param>
     /// <exception cref="DirectoryNotFoundException">The folder does not exist.</exception>
-    /// <exception cref="InvalidOperationException">The folder has SQL files only in subfolders.</exception>
+    /// <exception cref="InvalidOperationException">The folder has no SQL files, or only in subfolders.</exception>
     public static IReadOnlyList<SqlMigration> InFolder(string folder)
     {
+        const string Remedy = "Copy the .sql files to the build output (CopyToOutputDirectory), or pass another folder";
         var path = Path.Combine(AppContext.BaseDirectory, folder);
         if (!Directory.Exists(path))
-            throw new DirectoryNotFoundException(
-                $"The migrations folder {path} does not exist. " +
-                "Copy the .sql files to the build output (CopyToOutputDirectory), or pass another folder.");
-        var files = Find(SearchOption.TopDirectoryOnly).ToList();
-        if (files.Count == 0 &&
-            Find(SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() is { } nested)
-            throw new InvalidOperationException(
-                $"The migrations folder {path} has SQL files only in subfolders, such as {nested}. " +
-                "Move them into the folder, or pass the subfolder.");
-        return InOrder(files.Select(file => Decode(file, System.IO.File.ReadAllBytes(Path.Combine(path, file)))));
+            throw new DirectoryNotFoundException($"The migrations folder {path} does not exist. {Remedy}.");
 
-        // Editors, macOS archives and Kubernetes volumes leave copies under names that begin with a dot.
-        IEnumerable<string> Find(SearchOption option) => Directory.EnumerateFiles(path, "*", option)
-            .Select(file => Path.GetRelativePath(path, file))
-            .Where(file => IsSql(file) && !file.Split(Path.DirectorySeparatorChar).Any(part => part.StartsWith('.')));
+        var source = new SqlFolder(path);
+        var files = FileOrder.Sort(source.ReadAll());
+        if (files.Count > 0)
+            return files;
+
+        throw new InvalidOperationException(source.NestedPaths is [var nested, ..]
+            ? $"The migrations folder {path} has SQL files only in subfolders, such as {nested}. " +
+                "Move them into the folder, or pass the subfolder."
+            : $"The migrations folder {path} has no SQL files. {Remedy}.");
     }
 
     /// <summary>
-    /// Reads the embedded <c>.sql</c> resources of an assembly, ordered by name with numbers compared by value.
+    /// Reads the embedded <c>.sql</c> resources of an assembly, in the same order as <see cref="InFolder"/>.
     /// </summary>
     /// <param name="assembly">The assembly that embeds the SQL files.</param>
     /// <param name="prefix">
     /// The part of each resource name before the file name, such as <c>Shop.Migrations.</c>
     /// </param>
+    /// <exception cref="InvalidOperationException">No SQL resource has the prefix.</exception>
     public static IReadOnlyList<SqlMigration> InAssembly(Assembly assembly, string prefix)
     {
         ArgumentNullException.ThrowIfNull(assembly);
         ArgumentNullException.ThrowIfNull(prefix);
-        return InOrder(
-            assembly.GetManifestResourceNames()
-                .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && IsSql(name))
-                .Select(name =>
-                {
-                    using var resource = assembly.GetManifestResourceStream(name)!;
-                    var bytes = new byte[resource.Length];
-                    resource.ReadExactly(bytes);
-                    return Decode(name[prefix.Length..], bytes);
-                }));
+        var names = assembly.GetManifestResourceNames().Where(IsSql).ToList();
+        var files = FileOrder.Sort(names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(Read));
+        if (files.Count > 0)
+            return files;
+
+        var remedy = names is [var other, ..]
+            ? $"Correct the prefix: the assembly has the resource {other}"
+            : "Add the files to the project as EmbeddedResource items";
+        throw new InvalidOperationException(
+            $"The assembly {assembly.GetName().Name} has no SQL files with the prefix '{prefix}'. {remedy}.");
+
+        SqlMigration Read(string name) => Decode(name[prefix.Length..], ReadBytes(name)) with
+        {
+            FlywaySettings = Decode(name, ReadBytes(name + SettingsExtension)).Sql,
+        };
+
+        byte[] ReadBytes(string name)
+        {
+            using var resource = assembly.GetManifestResourceStream(name);
+            var bytes = new byte[resource?.Length ?? 0];
+            resource?.ReadExactly(bytes);
+            return bytes;
+        }
     }
 
+    /// <summary>Returns whether the other file has the same name and text, wherever it was read from.</summary>
+    /// <param name="other">The file to compare with.</param>
+    public bool Equals(SqlMigration? other) => other is not null && File == other.File && Sql == other.Sql;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(File, Sql);
+
     /// <summary>Returns a version that consists of the last file's name and a hash of all files.</summary>
-    internal static string VersionOf(IReadOnlyList<SqlMigration> migrations)
+    internal static string VersionOf(IReadOnlyList<SqlMigration> migrations, SubfolderFiles? subfolders = null)
     {
-        var content =
-            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', migrations.Select(m => m.File + m.Checksum))));
+        var lines = migrations.Select(m => m.File + m.Checksum).Concat(subfolders?.Checksums ?? []);
+        var content = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
         return $"{(migrations.Count == 0 ? "none" : migrations[^1].File)}-{Convert.ToHexStringLower(content)[..12]}";
     }
 
-    private static bool IsSql(string name) => name.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
+    internal static bool IsSql(string name) => name.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
 
-    private static SqlMigration Decode(string file, byte[] bytes)
+    internal static SqlMigration Decode(string file, byte[] bytes)
     {
         using var reader =
             new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
@@ -115,22 +142,11 @@ public sealed partial record SqlMigration(string File, string Sql)
         };
     }
 
-    /// <summary>Flyway's separator <c>__</c> sorts first, so that <c>V1__a</c> precedes <c>V1.1__b</c>.</summary>
-    private static List<SqlMigration> InOrder(IEnumerable<SqlMigration> files) =>
-    [
-        .. files.OrderBy(
-            m =>
-                Number().Replace(m.File, n => n.Value.PadLeft(NumberWidth, '0'))
-                    .Replace("__", "\0", StringComparison.Ordinal),
-            StringComparer.Ordinal)
-            .ThenBy(m => m.File, StringComparer.Ordinal),
-    ];
+    /// <summary>Returns the 1-based line of a character.</summary>
+    internal int LineAt(int position) => Sql.AsSpan(0, position).Count('\n') + 1;
 
     [GeneratedRegex(
         @"(?<=^\uFEFF?)[ \t]*--[ \t]*aspire-election:[ \t]*not-renamed[ \t]*\n",
         RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex NotRenamedLine();
-
-    [GeneratedRegex("[0-9]+")]
-    private static partial Regex Number();
 }

@@ -5,6 +5,8 @@ namespace AspireElection.Tests.Migrations;
 /// <summary>Tests that the rollback scripts of other tools have no statements, and that nothing else is lost.</summary>
 public sealed class RollbackScriptTests
 {
+    private const string Allow = "-- aspire-election:allow annotation, rollback\n";
+
     [Theory]
     [InlineData("-- +goose Up\nA;\n-- +goose Down\nDROP;", "A")]
     [InlineData("\uFEFF--+GOOSE UP\nA;\n\t--  +goose  down \nDROP INDEX CONCURRENTLY i; ROLLBACK", "A")]
@@ -18,8 +20,8 @@ public sealed class RollbackScriptTests
     [InlineData("-- migrate:up\nA;\n-- migrate: down\nDROP", "A")]
     [InlineData("-- migrate: up\nA;\n-- migrate:\tdown transaction:false\nDROP;\n-- migrate: up\nB", "AB")]
     [InlineData("-- migrate:up\nA;\n-- migrate: down to one row\nB", "AB")]
-    [InlineData("A;\n-- migrate: down\nB", "AB")]
-    [InlineData("A; -- +goose Down\nB;\n-- migrate:down is not used\n-- migrate:downtime\n-- Down\nC", "ABC")]
+    [InlineData($"{Allow}A;\n-- migrate: down\nB", "AB")]
+    [InlineData($"{Allow}A; -- +goose Down\nB;\n-- migrate:down is unused\n-- migrate:downtime\n-- Down\nC", "ABC")]
     public void Only_the_statements_of_a_down_section_are_omitted(string sql, string initials) =>
         Assert.All(["\n", "\r\n", "\r"], ending =>
         {

@@ -3,19 +3,19 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Jobs;
 
 /// <summary>Recognizes the files with which other migration tools undo a migration.</summary>
-/// <param name="files">All files of the step, including those that were applied.</param>
-internal sealed partial class RollbackFiles(IEnumerable<SqlMigration> files)
+/// <param name="names">The names of all files of the step, including those that were applied.</param>
+internal sealed partial class RollbackFiles(IEnumerable<string> names)
 {
-    private HashSet<string?> Versions => field ??= [.. files.Select(file => FlywayVersion(file, 'V'))];
+    private HashSet<string?> Versions => field ??= [.. names.Select(name => FlywayVersion(name, 'V'))];
 
-    public bool Contains(SqlMigration file) =>
-        file.File.EndsWith(".down.sql", StringComparison.OrdinalIgnoreCase) ||
+    public bool Contains(string file) =>
+        file.EndsWith(".down.sql", StringComparison.OrdinalIgnoreCase) ||
         (FlywayVersion(file, 'U') is { } version && Versions.Contains(version));
 
     /// <summary>To Flyway, <c>1.1</c>, <c>01_1</c> and <c>1.1.0</c> are the same version.</summary>
-    private static string? FlywayVersion(SqlMigration file, char prefix)
+    private static string? FlywayVersion(string file, char prefix)
     {
-        var name = FlywayName().Match(file.File);
+        var name = FlywayName().Match(file);
         if (!name.Success || char.ToUpperInvariant(name.Value[0]) != prefix)
             return null;
 
