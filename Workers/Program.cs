@@ -25,7 +25,7 @@ election.AddSqlMigrations(_ => SqlMigration.InAssembly(typeof(Product).Assembly,
     .AddLeaderJob<Alerts>()
     .AddLeaderJob("report", JobSchedule.Cron("* * * * *"), Report.WriteAsync)
     .AddHostedService<ReplicaWatcher>("replica-watcher");
-Demo.Apply(flags, builder, election); // Other stores, console output and a partitioned service.
+Demo.Apply(flags, builder, election); // Other stores, console output and partitioned work.
 
 var app = builder.Build();
 app.MapDefaultEndpoints();
