@@ -11,7 +11,10 @@ builder.AddServiceDefaults();
 builder.AddRedisClient("redis");
 builder.AddNpgsqlDataSource("postgres");
 
-var election = builder.AddElection(builder.Configuration["LOCK_NAME"] ?? "leader-election-demo");
+// The cache loads nothing before the migrations, so the worker can listen and report its health while they run. If an
+// endpoint queries the database directly, remove this option.
+var election = builder.AddElection(
+    builder.Configuration["LOCK_NAME"] ?? "leader-election-demo", options => options.WaitForMigrations = false);
 if (builder.Configuration["ELECTION_STORE"] == "postgres")
     election.UsePostgres(); // An advisory lock.
 else
@@ -32,6 +35,4 @@ app.MapDefaultEndpoints();
 app.MapProducts();
 Demo.MapEndpoints(app); // Status endpoints and failover tests.
 
-// The cache loads nothing before the migrations, so the worker can listen and report its health while they run. If an
-// endpoint queries the database directly, await WaitForJobAsync("migrations") here.
 await app.RunAsync();

@@ -61,8 +61,8 @@ public static class DbContextElectionExtensions
     /// <returns>The builder, for chaining.</returns>
     /// <remarks>
     /// <para>
-    /// A node migrates when it calls <see cref="Candidate.WaitForJobAsync"/>, or otherwise when it first becomes the
-    /// leader. If the context is not registered or has no migrations, the host fails to start with an
+    /// The host's start waits for the migrations, unless <see cref="ElectionOptions.WaitForMigrations"/> is false.
+    /// If the context is not registered or has no migrations, the host fails to start with an
     /// <see cref="InvalidOperationException"/>. With EF Core's in-memory provider, the step does nothing. On in-memory
     /// SQLite, it creates the tables, from the model if the migrations were written for another provider.
     /// </para>

@@ -8,9 +8,9 @@ if (args is not [var toolName, var folder] || !Enum.TryParse(toolName, out Migra
 var builder = WebApplication.CreateBuilder();
 await using var app = tool switch
 {
-    MigrationTool.OwnSqlFiles => await Startups.WithSqlFilesAsync(builder, folder),
+    MigrationTool.OwnSqlFiles => Startups.WithSqlFiles(builder, folder),
     MigrationTool.DbUp => Startups.WithDbUp(builder, folder),
-    MigrationTool.OwnContext => await Startups.WithContextAsync(builder),
+    MigrationTool.OwnContext => Startups.WithContext(builder),
     _ => await Startups.WithMigrateAsync(builder),
 };
 

@@ -8,18 +8,16 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.MigratingApp;
 
 /// <summary>
-/// Builds the application and migrates. Each tool has a separate method, so a process loads no other tool's assemblies.
+/// Builds the application with one tool. Each has a separate method, so a process loads no other tool's assemblies.
 /// </summary>
 internal static class Startups
 {
     private const string Shop = "shop";
 
-    public static async Task<WebApplication> WithSqlFilesAsync(WebApplicationBuilder builder, string folder)
+    public static WebApplication WithSqlFiles(WebApplicationBuilder builder, string folder)
     {
         builder.AddElection(Shop).UsePostgres(Shop).AddSqlMigrations(folder);
-        var app = builder.Build();
-        await app.GetElection(Shop).WaitForJobAsync("migrations");
-        return app;
+        return builder.Build();
     }
 
     public static WebApplication WithDbUp(WebApplicationBuilder builder, string folder)
@@ -33,13 +31,11 @@ internal static class Startups
         return result.Successful ? app : throw new InvalidOperationException("DbUp failed.", result.Error);
     }
 
-    public static async Task<WebApplication> WithContextAsync(WebApplicationBuilder builder)
+    public static WebApplication WithContext(WebApplicationBuilder builder)
     {
         AddContext(builder);
         builder.AddElection(Shop).UseDbContext<ShopContext>().AddMigrations<ShopContext>();
-        var app = builder.Build();
-        await app.GetElection(Shop).WaitForJobAsync("migrations");
-        return app;
+        return builder.Build();
     }
 
     public static async Task<WebApplication> WithMigrateAsync(WebApplicationBuilder builder)

@@ -9,5 +9,4 @@ builder.Services.AddDbContextFactory<ShopContext>(options => options.UseSqlite("
 builder.AddElection("shop").UseDbContext<ShopContext>().AddMigrations<ShopContext>().AddHostedService<Reporter>();
 
 var host = builder.Build();
-await host.GetElection("shop").WaitForJobAsync("migrations");
 await host.RunAsync();

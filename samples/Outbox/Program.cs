@@ -15,5 +15,4 @@ if (builder.Configuration.GetConnectionString("redis") is not null)
     election.UseRedis("redis");
 
 var host = builder.Build();
-await host.GetElection("shop").WaitForJobAsync("migrations");
 await host.RunAsync();

@@ -39,10 +39,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private ElectionContext Context => node.Context;
 
     private string? SkipAdvice =>
-        job is JobDefinition { Job: MigrationJob }
-            ? ". SQL migrations need an NpgsqlDataSource among the host's services, " +
-              "or an election that uses UsePostgres(name)."
-            : null;
+        job is JobDefinition { Job: MigrationJob } ? $". {HostMigrations.DatabaseAdvice}" : null;
 
     private TimeProvider Clock => Context.Clock;
 

@@ -14,12 +14,15 @@ internal sealed class WaitLog(string job, string election, TimeProvider clock, I
     private long _warnAt = clock.After(FirstWarning);
     private string? _reason;
 
-    public void Report(string reason)
+    /// <param name="reason">Why the wait is blocked.</param>
+    /// <param name="advice">Added to the warning, because only a long wait needs it.</param>
+    public void Report(string reason, string? advice = null)
     {
         if (clock.GetTimestamp() >= _warnAt)
         {
             _warnAt = clock.After(WarningInterval);
-            JobLog.StillWaiting(logger, job, election, clock.GetElapsedTime(_startedAt).TotalSeconds, reason);
+            var text = advice is null ? reason : $"{reason}. {advice}";
+            JobLog.StillWaiting(logger, job, election, clock.GetElapsedTime(_startedAt).TotalSeconds, text);
         }
         else if (reason != _reason)
         {

@@ -20,9 +20,12 @@ internal interface IMigrationStep
     /// <summary>Why the migration step can never run in this process, or null.</summary>
     string? SkipReason { get; }
 
+    /// <summary>Whether the step may have work that neither the database nor the store shows as pending.</summary>
+    bool RunsAtEachStart => false;
+
     /// <summary>
-    /// Checks the database for pending migrations without changing it. Null if only running the step can show whether
-    /// any are pending.
+    /// Checks the database for pending migrations without changing it, and throws if it cannot be read. Null if only
+    /// running the step can show whether any are pending.
     /// </summary>
     Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken);
 

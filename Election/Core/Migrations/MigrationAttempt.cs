@@ -10,6 +10,10 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
 {
     private const string Interrupted = "the migration lease was lost";
 
+    private const string NoServicesYet =
+        "No hosted service starts before the migrations have ended, so a step that waits for one or for the host " +
+        "never ends. Move such a step to a Once job, or set " + nameof(ElectionOptions.WaitForMigrations) + " to false";
+
     private readonly TaskCompletionSource<AttemptOutcome> _outcome =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -28,7 +32,7 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
         {
             stopping.ThrowIfCancellationRequested();
             if (_isMigrating)
-                log.Report("this node is migrating");
+                log.Report("this node is migrating", context.Node.Lifetime.IsAheadOfHost ? NoServicesYet : null);
 
             if (Volatile.Read(ref _isClaimed))
                 continue;

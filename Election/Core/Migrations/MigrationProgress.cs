@@ -6,6 +6,7 @@ internal sealed class MigrationProgress(TypeReloader types)
     private readonly TaskCompletionSource _migrated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _verified = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mustVerify = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _hostReleased = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The state that this process needs. A leader and a waiting caller check the database.</summary>
     public MigrationState Goal => MustVerify.IsCompleted ? MigrationState.Verified : MigrationState.Migrated;
@@ -30,6 +31,9 @@ internal sealed class MigrationProgress(TypeReloader types)
     /// <summary>Completes in the state <see cref="MigrationState.Verified"/>, or fails if the migrator ends.</summary>
     public Task Verified => _verified.Task;
 
+    /// <summary>Completes if the host may start before <see cref="Verified"/>.</summary>
+    public Task HostReleased => _hostReleased.Task;
+
     /// <summary>Makes what the migrations have created usable, and then releases whatever waits for them.</summary>
     public async Task AdvanceAsync(MigrationState state)
     {
@@ -40,6 +44,8 @@ internal sealed class MigrationProgress(TypeReloader types)
     }
 
     public void RequireVerification() => _mustVerify.TrySetResult();
+
+    public void ReleaseHost() => _hostReleased.TrySetResult();
 
     public void Fail(Exception exception) => _verified.TrySetException(exception);
 

@@ -20,6 +20,7 @@ internal sealed class Migrator
     private readonly MigrationContext _shared;
     private readonly MigrationProgress _progress;
     private readonly MigrationWatch _watch;
+    private readonly MigrationCheck _check;
     private readonly MigrationWaiters _waiters;
     private readonly MigrationRequests _requests = new();
     private readonly TaskCompletionSource _started = new();
@@ -43,6 +44,7 @@ internal sealed class Migrator
         var reader = new MigrationReader(_context, election.Name, _job.Version, database, _progress);
         _shared = new(node, work with { Clock = _context.Clock }, new WorkSlot(job), _job, reader, _progress, types);
         _watch = new MigrationWatch(_shared);
+        _check = new MigrationCheck(_shared);
         _waiters = new MigrationWaiters(node.Loop, Migrated);
     }
 
@@ -119,6 +121,14 @@ internal sealed class Migrator
         await Verified.WaitAsync(cancellationToken);
     }
 
+    /// <summary>Migrates for a host that is starting. An outage or standby can end this wait early.</summary>
+    public async Task WaitForHostAsync(CancellationToken cancellationToken)
+    {
+        using var waiter = _waiters.Add();
+        Start(MigrationState.Verified);
+        await Task.WhenAny(Verified, _progress.HostReleased).Unwrap().WaitAsync(cancellationToken);
+    }
+
     /// <summary>Runs all migration steps now, or after the current attempt.</summary>
     public void RunAgain()
     {
@@ -186,9 +196,11 @@ internal sealed class Migrator
     private async Task<MigrationState> MigrateAsync(CancellationToken stopping)
     {
         var log = CreateLog();
-        // Each advance reloads the database's types. A waiting caller needs only the one that follows the check.
-        var record = await (_waiters.IsEmpty ? Reader.ReadAsync(log, stopping) : Reader.PeekAsync(log, stopping));
-        if (!_requests.Arrived.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
+        var record = await ReadUnlessDoneAsync(log, stopping);
+        if (record is null)
+            return MigrationState.Verified;
+
+        if (!_requests.Arrived.IsCompleted && await _check.NeedsNoRunAsync(record, log, stopping))
             return MigrationState.Verified;
 
         await Reader.AdvanceAsync(record);
@@ -216,6 +228,20 @@ internal sealed class Migrator
         return MigrationState.Pending;
     }
 
+    /// <summary>Returns the record, or null if the store is unavailable and the database is up to date.</summary>
+    private async Task<MigrationRecord?> ReadUnlessDoneAsync(WaitLog log, CancellationToken stopping)
+    {
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        // Each advance reloads the database's types. A waiting caller needs only the one that follows the check.
+        var reading = _waiters.IsEmpty ? Reader.ReadAsync(log, abandon.Token) : Reader.PeekAsync(log, abandon.Token);
+        var isDone = await _check.IsDoneWithoutStoreAsync(reading, stopping);
+        if (!isDone || _requests.Arrived.IsCompleted)
+            return await reading;
+
+        await abandon.CancelAsync();
+        return null;
+    }
+
     /// <summary>Waits for the delay, a request, standby or another node's success.</summary>
     /// <returns>The state that another node's success provides, or null.</returns>
     private async Task<MigrationState?> WaitForRetryAsync(
@@ -237,29 +263,6 @@ internal sealed class Migrator
         return null;
     }
 
-    /// <summary>
-    /// Returns true if no migration is pending, so that the node neither acquires the migration lease nor waits for
-    /// another build's migration. After a failed or interrupted run it returns false, so that a rollback clears that
-    /// state.
-    /// </summary>
-    private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
-    {
-        var hasSucceeded = Migrated.IsCompleted || record.Job.Versions.Contains(Version);
-        if (!hasSucceeded || record.Job.State?.Status is not (LeaderJobStatus.Done or LeaderJobStatus.Running))
-            return false;
-
-        var check = _job.IsUpToDateAsync(record, stopping);
-        while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
-        {
-            stopping.ThrowIfCancellationRequested();
-            // Work that needs only an earlier success must not depend on the database.
-            await Reader.AdvanceAsync(record);
-            log.Report("the database has not responded yet");
-        }
-
-        return await check == true;
-    }
-
     /// <summary>Waits until another node has migrated. The result is pending if this node left standby.</summary>
     private async Task<MigrationState> ObserveAsync(CancellationToken stopping)
     {
@@ -267,10 +270,11 @@ internal sealed class Migrator
         var polls = _shared.CreatePollBackoff();
         // A passive node drops its requests, because it runs no steps.
         _requests.TryTake();
+        _progress.ReleaseHost();
         while (!MayMigrate)
         {
             var record = await Reader.ReadAsync(log, stopping);
-            if (Migrated.IsCompleted && !await _job.IsKnownToBePendingAsync(record, stopping))
+            if (Migrated.IsCompleted && await _check.IsDoneForPassiveNodeAsync(record, stopping))
                 return MigrationState.Verified;
             var role = _context.Node.IsObserver ? "an observer and never migrates" : "on standby and does not migrate";
             log.Report(

@@ -17,6 +17,8 @@ internal sealed class ServiceMigrationStep<TService>(
 
     public string? SkipReason => null;
 
+    public bool RunsAtEachStart => version is null;
+
     public Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken) => Task.FromResult<bool?>(null);
 
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)

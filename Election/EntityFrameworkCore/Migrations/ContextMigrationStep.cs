@@ -69,22 +69,15 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
     public string? SkipReason => null;
 
+    /// <summary>EF Core seeds on each call of <c>Migrate</c>, also when no migration is pending.</summary>
+    public bool RunsAtEachStart => _hasSchema && _hasSeeding;
+
     public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
     {
-        if (!_hasSchema)
-            return true;
-        try
-        {
-            if (await IsolatedTask.Start(() => HasPendingAsync(cancellationToken)))
-                return false;
-            // EF Core seeds on each call of Migrate, also when no migration is pending.
-            return _hasSeeding ? null : true;
-        }
-        catch (Exception) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The migration run will hit the same database error and record it.
+        if (_hasSchema && await IsolatedTask.Start(() => HasPendingAsync(cancellationToken)))
             return false;
-        }
+
+        return RunsAtEachStart ? null : true;
     }
 
     /// <summary>EF Core would refuse a changed model, but it is not called if no migration is pending.</summary>
@@ -116,7 +109,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private async Task ApplyPendingAsync(CancellationToken cancellationToken)
     {
         // Even with nothing pending, EF Core would need the permission to create its history table.
-        if (await IsUpToDateAsync(cancellationToken) == true)
+        if (await IsKnownToBeUpToDateAsync(cancellationToken))
             return;
         await using var scope = _createContext();
         var database = scope.Context.Database;
@@ -149,6 +142,19 @@ internal sealed class ContextMigrationStep : IMigrationStep
                 scope.Context,
                 sibling,
                 () => ContextLog.JobStatesDeleted(_logger, _election, scope.Context.GetType().Name));
+        }
+    }
+
+    private async Task<bool> IsKnownToBeUpToDateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await IsUpToDateAsync(cancellationToken) == true;
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // EF Core creates a missing database, and reports any other error again.
+            return false;
         }
     }
 

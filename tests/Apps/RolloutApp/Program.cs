@@ -1,5 +1,4 @@
 // An application that follows the documentation. The Build setting selects the version of its schema.
-using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.RolloutApp;
 using Microsoft.EntityFrameworkCore;
@@ -19,13 +18,15 @@ _ = builder.Configuration["Build"] switch
     "v2" => Migrate<ShopV2>(),
     "broken" => Migrate<BrokenShop>(),
     "slow" => Migrate<SlowShop>(),
+    "stopping" => election.AddMigrations<IHostApplicationLifetime>((lifetime, _) =>
+    {
+        lifetime.StopApplication();
+        return Task.CompletedTask;
+    }),
     _ => election.AddMigrations<IConfiguration>((_, _) => Task.CompletedTask),
 };
 
 using var host = builder.Build();
-var wait = Stopwatch.StartNew();
-await host.GetElection("shop").WaitForJobAsync("migrations");
-Console.WriteLine($"ready after {wait.ElapsedMilliseconds} ms");
 await host.RunAsync();
 
 ElectionBuilder Migrate<TContext>()

@@ -27,5 +27,4 @@ else
 }
 
 using var host = builder.Build();
-await host.GetElection("shop").WaitForJobAsync("migrations");
 await host.RunAsync();

@@ -53,7 +53,7 @@ public sealed class TraceTests : SimulatedHostTests
     {
         using var listener = Spans.Listen(_spans.Enqueue, ElectionTelemetry.Name);
 
-        await using var replica = await new Replica("migrating", Store, election => election
+        await using var replica = await new Replica("migrating", Store, election => election.ListenFirst()
             .AddMigrations<IServiceProvider>((_, _) => Task.CompletedTask)
             .AddMigrations<ILoggerFactory>((_, _) => throw new InvalidOperationException("No column."))).StartAsync();
 

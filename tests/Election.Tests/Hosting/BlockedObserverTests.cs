@@ -53,7 +53,7 @@ public sealed class BlockedObserverTests : IAsyncDisposable
         ObserverKind kind, TermEnding ending)
     {
         using var observer = new BlockingObserver(kind);
-        await using var billing = await LeadAsync("billing", observer, election => election
+        await using var billing = await LeadAsync("billing", observer, election => election.ListenFirst()
             .AddMigrations<IServiceProvider>((_, token) => WorkAsync("migration", token)));
         await using var shop = await LeadAsync("shop", observer, AddWork);
         using var repair = new Undo(_store.Repair);

@@ -32,7 +32,7 @@ public sealed class JobFunctionTests : IAsyncLifetime
             {
                 "job" => election.AddLeaderJob("job", Once, (_, _) => StartNew(FailAsync)),
                 "partitioned job" => election.AddPartitionedJob("job", Once, 1, (_, _) => StartNew(FailAsync)),
-                "migration" => election.AddMigrations<IServiceProvider>((_, _) => StartNew(FailAsync)),
+                "migration" => election.ListenFirst().AddMigrations<IServiceProvider>((_, _) => StartNew(FailAsync)),
                 _ => election,
             },
             options =>

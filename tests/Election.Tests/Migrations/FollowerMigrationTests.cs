@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Migrations;
 
-/// <summary>Replicas that need the schema while they do not lead.</summary>
+/// <summary>Replicas that listen first, and need the schema while they do not lead.</summary>
 public sealed class FollowerMigrationTests : SimulatedHostTests
 {
     private static readonly TimeSpan MigrationTime = TimeSpan.FromSeconds(12);
@@ -106,7 +106,7 @@ public sealed class FollowerMigrationTests : SimulatedHostTests
         return new(
             node,
             store,
-            election => add(election.AddMigrations<IServiceProvider>(MigrateAsync)),
+            election => add(election.ListenFirst().AddMigrations<IServiceProvider>(MigrateAsync)),
             options => options.LeaseDuration = Replica.DefaultLeaseDuration);
 
         Task MigrateAsync(IServiceProvider services, CancellationToken stopping)

@@ -366,7 +366,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
         Store,
         election =>
             addMigrations(
-                election.AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () =>
+                election.ListenFirst().AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () =>
                     _journal.Write($"{node} works"))),
         configure);
 }

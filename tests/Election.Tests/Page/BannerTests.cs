@@ -40,8 +40,8 @@ public sealed class BannerTests
         replicas.Extend = election => election.AddMigrations<IConfiguration>((_, _) => Task.CompletedTask);
         var old = await replicas.StartLeaderAsync("old");
         await old.Node.WaitForJobAsync("migrations");
-        replicas.Extend += election =>
-            election.AddMigrations<IServiceProvider>((_, _) => throw new InvalidOperationException(), version: "2");
+        replicas.Extend += election => election.ListenFirst()
+            .AddMigrations<IServiceProvider>((_, _) => throw new InvalidOperationException(), version: "2");
         var broken = (Candidate)(await replicas.StartAsync("new")).Node;
         await WaitForPageAsync(">new</th>");
         var waiting = Record.ExceptionAsync(() => broken.WaitForJobAsync("migrations"));

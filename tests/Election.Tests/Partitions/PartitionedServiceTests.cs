@@ -273,7 +273,7 @@ public sealed class PartitionedServiceTests
     {
         var (migrating, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
         await _cluster.StartAsync("old-leader", _ => { });
-        await _cluster.StartAsync("a", election => election.AddPartitionedService<Relay>(2)
+        await _cluster.StartAsync("a", election => election.ListenFirst().AddPartitionedService<Relay>(2)
             .AddMigrations<Cluster>(async (_, stopping) =>
             {
                 migrating.TrySetResult();

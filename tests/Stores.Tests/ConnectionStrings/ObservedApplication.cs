@@ -40,7 +40,7 @@ internal sealed class ObservedApplication : ILoggerProvider, ILogger
         builder.Services.AddAuthorizationBuilder().AddPolicy("all", policy => policy.RequireAssertion(_ => true));
         try
         {
-            register(builder.AddElection("shop"));
+            register(builder.AddElection("shop", options => options.WaitForMigrations = false));
             await using var app = builder.Build();
             app.MapElectionDashboard("/election").AllowAnonymous();
             app.MapElectionAdmin("/admin", "all");

@@ -1,6 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.Files;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using AspireElection.Workers.Settings;
@@ -61,7 +62,7 @@ public sealed class InvalidMigrationTests(PostgresServer postgres) : IClassFixtu
         builder.Services.AddSingleton(files);
         builder.Services.AddSingleton(NpgsqlDataSource.Create(postgres.ConnectionString));
         builder.AddElection(election, settings!.ApplyTo).UseStore(_ => new FileStore(folder.Path, BootClock.Instance))
-            .AddSqlMigrations(_ => files);
+            .ListenFirst().AddSqlMigrations(_ => files);
         await using var store = new FileStore(folder.Path, BootClock.Instance);
         var before = (await JobState.ReadAllAsync(store, election, default)).SingleOrDefault()?.LastTerm ?? 0;
         using var host = builder.Build();

@@ -108,7 +108,7 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
     private Replica Create(string node, NpgsqlDataSource source, string registration = "data source") =>
         new(node, _store, election =>
         {
-            election.AddMigrations<IServiceProvider>(
+            election.ListenFirst().AddMigrations<IServiceProvider>(
                 (_, _) => postgres.QueryAsync("CREATE TYPE size AS ENUM ('small')", _database), version: "1");
             if (registration == "context")
             {

@@ -43,8 +43,8 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         var broken = Start("broken", "broken");
         await UntilPrintedAsync(broken, "the last attempt failed and will be retried");
         await UntilWorkingAsync("update");
-        broken.Stop();
-        await broken.WaitForExitAsync();
+        await StopAsync(broken);
+        Assert.DoesNotContain(broken.Output, line => line.Contains("Application started", StringComparison.Ordinal));
 
         var slow = Start("slow", "slow");
         await Wait.UntilAsync(
@@ -53,10 +53,12 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
             _processes.GetOutput,
             Limit);
         await UntilWorkingAsync("update");
-        slow.Stop();
-        await slow.WaitForExitAsync();
+        await StopAsync(slow);
+        Assert.DoesNotContain(slow.Output, line => line.Contains("Application started", StringComparison.Ordinal));
         Assert.Equal(0, await CountSleepingSessionsAsync());
         Assert.Equal("interrupted", (await MigrationsAsync()).LastRuns[^1].Outcome);
+
+        Assert.Equal(0, await Start("stopping", "stopping").WaitForExitAsync(Limit));
 
         await StartAndWaitUntilReadyAsync("v1", "rollback");
         await UntilWorkingAsync("update");
@@ -86,8 +88,6 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     private async Task<WorkerProcess> StartAndWaitUntilReadyAsync(string build, string node)
     {
         var process = Start(build, node);
-        await UntilPrintedAsync(process, "ready after");
-        // Only a started host campaigns to run its leader-only service and handles SIGTERM.
         await UntilPrintedAsync(process, "Application started");
         return process;
     }

@@ -29,6 +29,7 @@ internal sealed class OptionsConfiguration(IConfiguration? configuration, IEnume
             (options, text) => options.Priority = int.Parse(text, CultureInfo.InvariantCulture)),
         Flag(nameof(ElectionOptions.Observer), (options, value) => options.Observer = value),
         Flag(nameof(ElectionOptions.Standby), (options, value) => options.Standby = value),
+        Flag(nameof(ElectionOptions.WaitForMigrations), (options, value) => options.WaitForMigrations = value),
         Duration(nameof(ElectionOptions.LeaseDuration), (options, value) => options.LeaseDuration = value),
         Duration(nameof(ElectionOptions.RenewPeriod), (options, value) => options.RenewPeriod = value),
         Duration(nameof(ElectionOptions.Margin), (options, value) => options.Margin = value),

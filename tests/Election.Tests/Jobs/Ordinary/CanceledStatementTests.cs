@@ -67,7 +67,7 @@ public sealed class CanceledStatementTests
         AssertNoFailureIsLogged(stopped);
 
         void Add(ElectionBuilder election) =>
-            election.AddMigrations<IServiceProvider>((_, token) => statement.ExecuteAsync(token), "v1");
+            election.ListenFirst().AddMigrations<IServiceProvider>((_, token) => statement.ExecuteAsync(token), "v1");
     });
 
     [Theory]

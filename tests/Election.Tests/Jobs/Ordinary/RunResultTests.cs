@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -81,7 +82,7 @@ public sealed class RunResultTests
 
         Assert.Equal((1, expected), (earlierStarts, starts));
 
-        void Add(ElectionBuilder election) => election
+        void Add(ElectionBuilder election) => election.ListenFirst()
             .AddMigrations<IServiceScopeFactory>((_, _) => Task.FromResult(++earlierStarts), "v1")
             .AddMigrations<IServiceProvider>(MigrateAsync, "v1");
 

@@ -93,6 +93,12 @@ internal static class ReplicaExtensions
         return election;
     }
 
+    public static ElectionBuilder ListenFirst(this ElectionBuilder election)
+    {
+        election.Services.Configure<ElectionOptions>(election.Election, options => options.WaitForMigrations = false);
+        return election;
+    }
+
     public static ElectionBuilder AddStep(this ElectionBuilder election, Action migrate, string? version = null) =>
         election.AddMigrations<IServiceProvider>(
             (_, _) =>

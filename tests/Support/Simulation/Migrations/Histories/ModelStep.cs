@@ -19,6 +19,8 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
 
     public string? SkipReason => null;
 
+    public bool RunsAtEachStart => change.Kind == StepKind.Unchecked;
+
     public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
     {
         if (change.Kind != StepKind.Checked)

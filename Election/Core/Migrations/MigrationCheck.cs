@@ -1,0 +1,102 @@
+using AspireElection.Jobs;
+using AspireElection.Timing;
+
+namespace AspireElection.Migrations;
+
+/// <summary>
+/// Finds out without the migration lease whether anything is pending. If the store or the database is unavailable, the
+/// other one decides whether the host may start.
+/// </summary>
+internal sealed class MigrationCheck(MigrationContext context)
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long the store may take before the database is checked instead, and between such checks.</summary>
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Allows for a database that is resuming, because it may have been replaced.</summary>
+    private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly MigrationRecord EmptyRecord = new(JobRecord.None, JobRecord.None, []);
+
+    private enum Finding
+    {
+        UpToDate,
+        Pending,
+        Unavailable,
+    }
+
+    private MigrationJob Job => context.Job;
+
+    private TimeProvider Clock => context.Node.Context.Clock;
+
+    /// <summary>Returns true if the database shows that nothing is pending while the store does not respond.</summary>
+    /// <param name="reading">The read of the record, which retries until the store responds.</param>
+    /// <param name="stopping">Canceled when the node stops.</param>
+    public async Task<bool> IsDoneWithoutStoreAsync(Task reading, CancellationToken stopping)
+    {
+        if (Job.RunsAtEachStart)
+            return false;
+
+        while (!await reading.CompletesWithinAsync(StoreTimeout, Clock, stopping))
+        {
+            stopping.ThrowIfCancellationRequested();
+            var check = FindAsync(() => Job.IsUpToDateAsync(EmptyRecord, stopping), stopping);
+            await Task.WhenAny(check, reading);
+            if (!reading.IsCompleted && await check == Finding.UpToDate)
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Returns true if no migration is pending, so that the node neither acquires the migration lease nor waits for
+    /// another build's migration. After a failed or interrupted run it returns false, so that a rollback clears that
+    /// state.
+    /// </summary>
+    public async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
+    {
+        var hasSucceeded = context.Progress.Migrated.IsCompleted || record.Job.Versions.Contains(Job.Version);
+        if (!hasSucceeded || Job.RunsAtEachStart)
+            return false;
+
+        var status = record.Job.State?.Status;
+        var outageAt = Clock.After(DatabaseTimeout);
+        var check = FindAsync(() => Job.IsUpToDateAsync(record, stopping), stopping);
+        while (!await check.CompletesWithinAsync(ReportInterval, Clock, stopping))
+        {
+            stopping.ThrowIfCancellationRequested();
+            // Work that needs only an earlier success must not depend on the database.
+            await context.Reader.AdvanceAsync(record);
+            log.Report("the database has not responded yet");
+            // A run in progress can block the check with its locks.
+            if (Clock.GetTimestamp() >= outageAt && status != LeaderJobStatus.Running)
+                context.Progress.ReleaseHost();
+        }
+
+        var finding = await check;
+        if (finding == Finding.Unavailable)
+            context.Progress.ReleaseHost();
+
+        var hasNothingToClear = status is LeaderJobStatus.Done or LeaderJobStatus.Running;
+        return finding == Finding.UpToDate && hasNothingToClear;
+    }
+
+    /// <summary>Whether a node that runs no steps may stop waiting, once its build has succeeded.</summary>
+    public async Task<bool> IsDoneForPassiveNodeAsync(MigrationRecord record, CancellationToken stopping) =>
+        await FindAsync(async () => !await Job.IsKnownToBePendingAsync(record, stopping), stopping) == Finding.UpToDate;
+
+    private static async Task<Finding> FindAsync(Func<Task<bool?>> isUpToDate, CancellationToken stopping)
+    {
+        try
+        {
+            return await isUpToDate() == true ? Finding.UpToDate : Finding.Pending;
+        }
+        catch (Exception exception) when (!stopping.IsCancellationRequested)
+        {
+            // A migration run will hit the same error and record it.
+            return DatabaseOutage.IsCauseOf(exception) ? Finding.Unavailable : Finding.Pending;
+        }
+    }
+}
