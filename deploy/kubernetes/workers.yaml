@@ -73,11 +73,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # By default, an application listens only after its migrations. This allows them 10 minutes.
+          startupProbe:
+            httpGet:
+              path: /alive
+              port: http
+            periodSeconds: 2
+            failureThreshold: 300
+            timeoutSeconds: 3
           livenessProbe:
             httpGet:
               path: /alive
               port: http
-            initialDelaySeconds: 10
             timeoutSeconds: 3
           readinessProbe:
             httpGet:

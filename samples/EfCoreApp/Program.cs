@@ -8,5 +8,4 @@ var builder = Host.CreateApplicationBuilder(args);
 builder.Services.AddDbContextFactory<ShopContext>(options => options.UseSqlite("Data Source=shop.db"));
 builder.AddElection("shop").UseDbContext<ShopContext>().AddMigrations<ShopContext>().AddHostedService<Reporter>();
 
-var host = builder.Build();
-await host.RunAsync();
+await builder.Build().RunAsync();

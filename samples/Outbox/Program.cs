@@ -14,5 +14,4 @@ var election = builder.AddElection("shop").UsePostgres().AddSqlMigrations()
 if (builder.Configuration.GetConnectionString("redis") is not null)
     election.UseRedis("redis");
 
-var host = builder.Build();
-await host.RunAsync();
+await builder.Build().RunAsync();
