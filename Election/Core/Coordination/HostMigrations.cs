@@ -7,7 +7,8 @@ namespace AspireElection.Jobs;
 internal static class HostMigrations
 {
     public const string DatabaseAdvice =
-        "SQL migrations need an NpgsqlDataSource among the host's services, or an election that uses UsePostgres(name).";
+        "SQL migrations need an NpgsqlDataSource among the host's services, " +
+        "or an election that uses UsePostgres(name).";
 
     /// <exception cref="InvalidOperationException">The migrations have no database, or fail in a test.</exception>
     public static Task WaitAsync(Candidate candidate, CancellationToken cancellationToken)

@@ -40,7 +40,7 @@ internal sealed class InterruptedStart : IDisposable
             Environment.Exit(Environment.ExitCode);
         }
 
-        var stopped = new OperationCanceledException("The application was stopped during its start.", cancellationToken);
+        var stopped = new OperationCanceledException("The application was stopped while starting.", cancellationToken);
         AppDomain.CurrentDomain.UnhandledException += (_, crash) =>
         {
             if (crash.ExceptionObject == stopped)

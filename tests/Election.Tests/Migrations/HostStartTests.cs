@@ -142,8 +142,9 @@ public sealed class HostStartTests : SimulatedHostTests
     [Fact]
     public void In_a_test_a_failing_migration_fails_the_start_after_20_seconds() => Run(async () =>
     {
-        await using var replica = Create(
-            "one", election => election.AddStep(() => throw new IOException("It exists.")), store: CreateTestElection());
+        var test = CreateTestElection();
+        await using var replica =
+            Create("one", election => election.AddStep(() => throw new IOException("It exists.")), store: test);
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(replica.StartAsync);
 
@@ -263,7 +264,10 @@ public sealed class HostStartTests : SimulatedHostTests
         });
 
     private Replica Create(
-        string node, Action<ElectionBuilder> add, Action<ElectionOptions>? configure = null, IElectionStore? store = null)
+        string node,
+        Action<ElectionBuilder> add,
+        Action<ElectionOptions>? configure = null,
+        IElectionStore? store = null)
     {
         return new(node, store ?? Store, Add, options =>
         {
