@@ -12,7 +12,7 @@ internal static class PageReaders
 
     /// <summary>
     /// Outside Development, applies the commands' policy or else the fallback policy to each endpoint that has no
-    /// authorization of its own. Without either policy, such an endpoint responds with 403.
+    /// authorization metadata. Without either policy, such an endpoint responds with 403.
     /// </summary>
     public static void RestrictReaders(this IEndpointConventionBuilder page, string? policy, IServiceProvider services)
     {
