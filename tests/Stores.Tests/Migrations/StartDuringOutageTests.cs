@@ -1,7 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.EntityFrameworkCore;
-using AspireElection.Tests.Faults;
+using AspireElection.Tests.Faults.Harness;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
