@@ -37,11 +37,6 @@ internal static class SqlFileErrors
         $"{file.File} was changed after it had been applied. Restore it, and put the change into a new file. If " +
         "the applied file is another service's, and no database has applied this one, rename this one.");
 
-    public static InvalidOperationException Renamed(SqlMigration file, string former) => new(
-        $"{file.File} was already applied as {former}. Restore that name. If that is another service's file, or it " +
-        $"should run again, make '{SqlMigration.NotRenamedMarker}' its first line, which keeps the checksum. " +
-        "No file was applied.");
-
     private static string? AdviceFor(SqlScript script, PostgresException refused) => refused.SqlState switch
     {
         PostgresErrorCodes.QueryCanceled =>

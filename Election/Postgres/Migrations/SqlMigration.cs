@@ -11,8 +11,6 @@ namespace AspireElection.Jobs;
 /// <param name="Sql">The text of the file, which runs in one transaction.</param>
 public sealed partial record SqlMigration(string File, string Sql)
 {
-    internal const string NotRenamedMarker = "-- aspire-election:not-renamed";
-
     /// <summary>What Flyway appends to the name of a script for the file with its settings.</summary>
     internal const string SettingsExtension = ".conf";
 

@@ -11,12 +11,12 @@ public static class SqlMigrationsExtensions
     /// <summary>
     /// Adds a step to the job <c>migrations</c> that applies the <c>.sql</c> files of a folder to the host's
     /// <see cref="NpgsqlDataSource"/>, or else to the database of <c>UsePostgres(name)</c>. Each file is applied once,
-    /// in the order of the names, with numbers compared by value. A missing database is created.
+    /// in the order of <see cref="SqlMigration.InFolder"/>. A missing database is created.
     /// </summary>
     /// <remarks>
     /// Each file is one fenced transaction, unless its first line is <c>-- aspire-election:no-transaction</c>. The
-    /// table <c>applied_migrations</c> records what was applied. A file that was changed or renamed afterwards, or that
-    /// cannot be applied as it is written, fails the job before any file is applied.
+    /// table <c>applied_migrations</c> records what was applied. A file that was changed, copied or merged late, or
+    /// that would not do what its author meant, fails the job before any file is applied.
     /// </remarks>
     /// <param name="election">The election, which may use any store.</param>
     /// <param name="folder">
@@ -26,6 +26,14 @@ public static class SqlMigrationsExtensions
     public static ElectionBuilder AddSqlMigrations(this ElectionBuilder election, string folder = "Migrations") =>
         election.AddSqlMigrations(_ => SqlMigration.InFolder(folder));
 
+    /// <inheritdoc cref="AddSqlMigrations(ElectionBuilder, string)"/>
+    /// <param name="election">The election, which may use any store.</param>
+    /// <param name="folder">An absolute path, or one relative to the application's folder.</param>
+    /// <param name="configure">Sets the step's options.</param>
+    public static ElectionBuilder AddSqlMigrations(
+        this ElectionBuilder election, string folder, Action<SqlMigrationOptions> configure) =>
+        election.AddSqlMigrations(_ => SqlMigration.InFolder(folder), configure);
+
     /// <summary>
     /// Adds a step to the job <c>migrations</c> that applies SQL from any source, such as
     /// <see cref="SqlMigration.InAssembly"/>, once and in the given order.
@@ -34,15 +42,33 @@ public static class SqlMigrationsExtensions
     /// <param name="files">Returns the migration files. Called once, when the election is created.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     public static ElectionBuilder AddSqlMigrations(
-        this ElectionBuilder election, Func<IServiceProvider, IReadOnlyList<SqlMigration>> files)
+        this ElectionBuilder election, Func<IServiceProvider, IReadOnlyList<SqlMigration>> files) =>
+        election.AddSqlMigrations(files, _ => { });
+
+    /// <summary>
+    /// Adds a step to the job <c>migrations</c> that applies SQL from any source once and in the given order, with
+    /// options.
+    /// </summary>
+    /// <param name="election">The election, which may use any store.</param>
+    /// <param name="files">Returns the migration files. Called once, when the election is created.</param>
+    /// <param name="configure">Sets the step's options.</param>
+    /// <exception cref="ArgumentNullException">An argument is null.</exception>
+    public static ElectionBuilder AddSqlMigrations(
+        this ElectionBuilder election,
+        Func<IServiceProvider, IReadOnlyList<SqlMigration>> files,
+        Action<SqlMigrationOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(files);
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = new SqlMigrationOptions();
+        configure(options);
         var name = election.Election;
         return election.AddMigrationStep(services => new SqlMigrationStep(
             name,
             FindDatabase(services, name),
             files(services),
+            options,
             CandidateFactory.GetOptions(services, name).LeaseDuration,
             CandidateFactory.CreateLogger(services))
         {

@@ -24,6 +24,7 @@ public sealed class RefusedScriptTests
     [InlineData("-- +goose Up\nA;\n-- +gosse Down\nB;", 3)]
     [InlineData("-- +goose Up\nA;\n-- +goose Up\nB;", 3)]
     [InlineData("-- +migrate Up\nA;\n--+ migrate Down\nB;", 3)]
+    [InlineData("-- +migrate Up\nA;\n-- +migrate Up\nDROP TABLE a;", 3)]
     [InlineData("A;\n-- migrate: down\nB;", 2)]
     [InlineData("-- migrate:up\nA;\n-- migrate down\nB;\n-- migrate:up\nC;\n-- migrate:down\nD;", 3)]
     public void A_comment_that_may_begin_a_rollback_is_refused_if_statements_follow(string sql, int line) =>
@@ -80,6 +81,8 @@ public sealed class RefusedScriptTests
     [InlineData("1.sql", "A 'Hello ${name}', 'Hello {{name}}', '{\"to\": \"{{name}}\"}', '{{1}}', '{{a}}'::text[];")]
     [InlineData("1.sql", "SELECT replace(body, '{{name}}', name), $Body$ text $Body$;")]
     [InlineData("V1__a.sql", "-- ${flyway:timestamp}\nA (\n-- ${old}\n$j${\"a\": 1}$j$, $${}$$);")]
+    [InlineData("1.sql", "-- undo migration #35\nSELECT '$sha256$' || hash;")]
+    [InlineData("1.sql", "-- +migrate Up\nCREATE TABLE a ();\n-- +migrate Up\nCREATE TABLE b ();")]
     [InlineData("createSchema.sql", "A;")]
     [InlineData("beforeOrders.sql", "A;")]
     [InlineData("B2B__orders.sql", "A;")]

@@ -73,22 +73,21 @@ public sealed class SqlFileErrorTests(PostgresServer postgres) : SqlFileFacts(po
 
         var error = await FailAsync(Prices, "DELETE FROM prices", Raise);
 
-        Assert.StartsWith("3.sql was already applied as former.sql. Restore that", error, StringComparison.Ordinal);
+        Assert.StartsWith("3.sql: it was already applied as former.sql. Restore", error, StringComparison.Ordinal);
         Assert.Equal(10_000, await QueryAsync("SELECT cents FROM prices"));
         await MigrateAsync(Prices, $"-- again\n{Raise}");
         Assert.Equal(1_000_000, await QueryAsync("SELECT cents FROM prices"));
     }
 
     [Theory]
-    [InlineData("ANALYZE", "1.sql")]
     [InlineData("ANALYZE", "former.sql (step 0123456789ab-1)")]
     [InlineData("-- nothing", "former.sql")]
-    public async Task A_repeated_file_a_progress_row_and_an_empty_file_are_no_rename(string sql, string recordedAs)
+    public async Task A_progress_row_and_an_empty_file_are_no_rename(string sql, string recordedAs)
     {
         await MigrateAsync(sql);
         await QueryAsync($"UPDATE applied_migrations SET file = '{recordedAs}'");
 
-        await MigrateAsync(sql, sql);
+        await MigrateAsync(Prices, sql);
 
         Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM applied_migrations WHERE file = '2.sql'"));
     }
@@ -99,9 +98,9 @@ public sealed class SqlFileErrorTests(PostgresServer postgres) : SqlFileFacts(po
         const string Raise = "UPDATE prices SET cents = cents + 1";
         await MigrateAsync(Prices, Raise);
         await QueryAsync("UPDATE applied_migrations SET file = 'billing.sql' WHERE file = '2.sql'");
-        Assert.Contains(SqlMigration.NotRenamedMarker, await FailAsync(Prices, Raise), StringComparison.Ordinal);
+        Assert.Contains("aspire-election:allow copy", await FailAsync(Prices, Raise), StringComparison.Ordinal);
 
-        await MigrateAsync(Prices, $"{SqlMigration.NotRenamedMarker} \r\n{Raise}");
+        await MigrateAsync(Prices, $"-- aspire-election:not-renamed \r\n{Raise}");
         await MigrateAsync(Prices, Raise);
 
         Assert.Equal(102, await QueryAsync("SELECT cents FROM prices"));

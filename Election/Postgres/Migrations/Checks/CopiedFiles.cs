@@ -13,7 +13,7 @@ internal static class CopiedFiles
             return;
 
         var originals = FirstNamesByChecksum(applied, all);
-        foreach (var file in pending.Where(script => script.Statements.Count > 0).Select(script => script.Migration))
+        foreach (var file in pending.Where(MayHaveEffect).Select(script => script.Migration))
         {
             var original = originals.GetValueOrDefault(file.Checksum, file.File);
             if (original == file.File || file.HasNotRenamedMarker || file.Allows(SqlCheck.Copy))
@@ -25,6 +25,10 @@ internal static class CopiedFiles
             throw file.Refusal(SqlCheck.Copy, line: null, problem);
         }
     }
+
+    /// <summary>A file that only holds a version's place often has a statement such as <c>SELECT 1</c>.</summary>
+    private static bool MayHaveEffect(SqlScript script) => script.Statements.Any(statement =>
+        statement.Keywords != "SELECT " || statement.Text.Contains('(', StringComparison.Ordinal));
 
     /// <summary>A rollback file is never executed, so a migration that reverts another one may equal it.</summary>
     private static Dictionary<string, string> FirstNamesByChecksum(

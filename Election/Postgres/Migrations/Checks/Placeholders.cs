@@ -7,9 +7,13 @@ internal sealed partial class Placeholders(SqlMigration file, ScriptLayout layou
 {
     private const string FlywayStyle = @"\$\{[A-Za-z_][\w.:-]*\}";
 
-    /// <summary>The forms of DbUp, grate and tern. <c>{{NULL}}</c> is an array.</summary>
-    private const string AnyStyle =
-        FlywayStyle + @"|\$[A-Za-z_][\w-]*\$|\{\{(?!(?i:null)\})[A-Za-z_]\w*\}\}|\{\{ ?(\.\w+|env ""\w+"") ?\}\}";
+    /// <summary>A text such as <c>$sha256$</c> begins a password's hash.</summary>
+    private const string DbUpStyle = @"\$(?!sha[0-9]|md5|argon2|pbkdf2|[bs]crypt)[A-Za-z_][\w-]*\$";
+
+    /// <summary>The forms of grate and tern. <c>{{NULL}}</c> is an array.</summary>
+    private const string BraceStyle = @"\{\{((?!(?i:null)\})[A-Za-z_]\w*| ?(\.\w+|env ""\w+"") ?)\}\}";
+
+    private const string AnyStyle = $"{FlywayStyle}|{DbUpStyle}|{BraceStyle}";
 
     public void ThrowIfAny()
     {

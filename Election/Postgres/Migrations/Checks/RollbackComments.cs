@@ -12,7 +12,7 @@ internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout l
 
     /// <summary>The words that may accompany a heading's keyword without making it a sentence.</summary>
     private const string Filler =
-        @"(migrations?|migrate|goose|dbmate|script|section|sql|statements?|steps?|changes|begin|start|name|\d+)";
+        @"(migrations?|migrate|goose|dbmate|script|section|sql|statements?|steps?|changes|begin|start|name)";
 
     private const int MaxHeadingLength = 300;
     private const int MaxNoteLines = 20;
@@ -59,8 +59,13 @@ internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout l
             }
         }
 
-        return heading ?? repeatedUp;
+        return heading ?? (repeatedUp is not null && MayBeMistyped(repeatedUp) ? repeatedUp : null);
     }
+
+    /// <summary>sql-migrate allows several up sections, and a file that removes nothing has no rollback.</summary>
+    private bool MayBeMistyped(SqlComment repeatedUp) =>
+        !repeatedUp.Text.Contains("+migrate", StringComparison.OrdinalIgnoreCase) ||
+        Removal().Matches(file.Sql).Any(word => layout.IsCode(word.Index));
 
     /// <summary>Play writes <c># --- !Downs</c>, in which the number sign appears to begin a statement.</summary>
     private bool CanBeHeading(SqlComment comment)
@@ -104,7 +109,7 @@ internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout l
     [GeneratedRegex(@"\A\W*(create above\W+drop below|(?<=@)undo|(?<=!)downs|((?<=\+)\w+\s+|\w+:)down)\W*\z", Options)]
     private static partial Regex ToolMarker();
 
-    [GeneratedRegex($@"\A[\W_]*({Filler}[\W_]+)*{Word}([\W_]+({Word}|{Filler}))*[\W_]*\z", Options)]
+    [GeneratedRegex($@"\A[\W\d_]*({Filler}[\W\d_]+)*{Word}([\W_]+({Word}|{Filler}))*[\W_]*\z", Options)]
     private static partial Regex BareHeading();
 
     [GeneratedRegex(@"\A\W*(down migration\b|(down|rollback)( script| migration| section)?(\s*[:(]|\s+-))", Options)]
@@ -119,4 +124,7 @@ internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout l
 
     [GeneratedRegex(@";\s*(\*/)?\z|\b(DROP|ALTER|DELETE|UPDATE|REVOKE) [A-Z]{2}")]
     private static partial Regex CommentedSql();
+
+    [GeneratedRegex(@"\b(DROP|DELETE|TRUNCATE|UPDATE|RENAME|REVOKE)\b", Options)]
+    private static partial Regex Removal();
 }
