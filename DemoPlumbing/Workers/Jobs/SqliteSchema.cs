@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Telemetry;
 using Microsoft.Data.Sqlite;
 
@@ -60,7 +61,7 @@ internal sealed partial class SqliteSchema(DbDataSource database, ILogger<Sqlite
     private static async Task<bool> TryRecordAsync(
         DbConnection connection, SqlMigration file, CancellationToken cancellationToken)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(file.Sql.ReplaceLineEndings("\n")));
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(AllowMarker.Remove(file.Sql.ReplaceLineEndings("\n"))));
         await using var command = connection.CreateCommand();
         command.Parameters.Add(new SqliteParameter("@file", file.File));
         command.Parameters.Add(new SqliteParameter("@checksum", Convert.ToHexStringLower(hash, 0, 8)));
