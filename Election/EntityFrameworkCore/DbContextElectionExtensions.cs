@@ -77,6 +77,11 @@ public static class DbContextElectionExtensions
     /// session has a <c>lock_timeout</c>.
     /// </para>
     /// <para>
+    /// A retry must not repeat what a failed migration has committed. On PostgreSQL, the step therefore refuses raw SQL
+    /// before a command outside a transaction, unless the database is new. On MySQL and MariaDB, it does not retry a
+    /// migration that has begun until the job is run again or a build changes the migration.
+    /// </para>
+    /// <para>
     /// On SQLite, the step deletes the row that a killed migrator has left in <c>__EFMigrationsLock</c>. The overload
     /// that takes a function does not.
     /// </para>

@@ -9,6 +9,6 @@ internal interface IReplicaCache
     /// <inheritdoc cref="Stores.StartCheck"/>
     Task CheckAsync(CancellationToken cancellationToken);
 
-    /// <summary>Called when a migration version first succeeds. Completes in bounded time, and never throws.</summary>
+    /// <summary>Called after migration steps have run. Completes in bounded time, and never throws.</summary>
     Task OnMigratedAsync();
 }

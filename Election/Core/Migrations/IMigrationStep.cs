@@ -12,10 +12,13 @@ internal interface IMigrationStep
     string Version { get; }
 
     /// <summary>
-    /// The migration step's name, if it is skipped after its version has succeeded. Null if the database decides what
-    /// is pending.
+    /// The name of the step's service type, if the step is skipped after its version has succeeded. Null if the
+    /// database decides what is pending.
     /// </summary>
     string? VersionedName { get; }
+
+    /// <summary>The name that identifies a versioned step together with its version, or null.</summary>
+    string? GivenName => null;
 
     /// <summary>Why the migration step can never run in this process, or null.</summary>
     string? SkipReason { get; }
@@ -33,6 +36,9 @@ internal interface IMigrationStep
     /// Throws if the migration step would refuse to run, so that the steps before it are not applied either.
     /// </summary>
     Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Permits one more attempt of a migration that is not retried, because an operator requests it.</summary>
+    Task AllowRetryAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Logs and returns why the step's migrations do not match the application, or returns null.</summary>
     string? ReportMismatch() => null;

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
@@ -38,7 +39,9 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
             }
 
             await leadership.WaitUnlessStoppingAsync(migrator.Verified);
-            await MirrorAsync(leadership, await migrator.Reader.ReadAsync(null, leadership.Stopping));
+            var record = await migrator.Reader.ReadAsync(null, leadership.Stopping);
+            await MirrorStepsAsync(leadership, record);
+            await MirrorAsync(leadership, record);
         }
         catch (OperationCanceledException)
         {
@@ -68,6 +71,26 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
             node.Lifetime.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
             migrator.Migrated);
         await recovered.CancelAsync();
+    }
+
+    /// <summary>
+    /// Copies the successes of the versioned steps to the main ledger, so that the next replica does not repeat them
+    /// after the store has lost its data. A failure is only logged, and the next term tries again.
+    /// </summary>
+    private async Task MirrorStepsAsync(Leadership leadership, MigrationRecord record)
+    {
+        if (migrator.VersionedSteps.IsEmpty)
+            return;
+
+        try
+        {
+            await migrator.VersionedSteps.CarryOver().WriteAsync(record.MainSteps, migrator.Work.Ledger, leadership);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            if (leadership.IsTrusted)
+                ElectionLog.JobStateNotWritten(Context.Logger, MigrationJob.JobName, Context.Election, exception);
+        }
     }
 
     /// <summary>

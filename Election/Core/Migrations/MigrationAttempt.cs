@@ -89,7 +89,7 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
 
     private async Task RunStepsAsync(Leadership leadership, MigrationRecord record)
     {
-        context.Job.NextRun = new(record, need.RepeatsAll, context.Types);
+        context.Job.NextRun = new(record, need.Request, context.Types);
         var term = new TermContext(context.Work, leadership);
         var journal = new JobJournal(context.Slot.Definition, term, record.Job);
         var job = new ScheduledJob(context.Slot, term, journal, position: 0, existed: null);

@@ -17,8 +17,6 @@ internal sealed class MigrationCheck(MigrationContext context)
     /// <summary>Allows for a database that is resuming, because it may have been replaced.</summary>
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly MigrationRecord EmptyRecord = new(JobRecord.None, JobRecord.None, []);
-
     private enum Finding
     {
         UpToDate,
@@ -41,7 +39,7 @@ internal sealed class MigrationCheck(MigrationContext context)
         while (!await reading.CompletesWithinAsync(StoreTimeout, Clock, stopping))
         {
             stopping.ThrowIfCancellationRequested();
-            var check = FindAsync(() => Job.IsUpToDateAsync(EmptyRecord, stopping), stopping);
+            var check = FindAsync(() => Job.IsUpToDateAsync(stopping), stopping);
             await Task.WhenAny(check, reading);
             if (!reading.IsCompleted && await check == Finding.UpToDate)
                 return true;
@@ -63,7 +61,7 @@ internal sealed class MigrationCheck(MigrationContext context)
 
         var status = record.Job.State?.Status;
         var outageAt = Clock.After(DatabaseTimeout);
-        var check = FindAsync(() => Job.IsUpToDateAsync(record, stopping), stopping);
+        var check = FindAsync(() => Job.IsUpToDateAsync(stopping), stopping);
         while (!await check.CompletesWithinAsync(ReportInterval, Clock, stopping))
         {
             stopping.ThrowIfCancellationRequested();

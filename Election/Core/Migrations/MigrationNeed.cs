@@ -8,13 +8,13 @@ namespace AspireElection.Migrations;
 /// </param>
 internal sealed record MigrationNeed(string Version, long AfterTerm)
 {
-    /// <summary>Whether this process must run every step itself, including the versioned ones.</summary>
-    public bool RepeatsAll { get; init; }
+    /// <summary>If set, this process must run every step itself, including the versioned ones.</summary>
+    public RepeatRequest? Request { get; init; }
 
     /// <summary>Returns the state that other nodes' runs provide, or null if this process must still migrate.</summary>
     public MigrationState? FindSharedState(MigrationRecord record, MigrationProgress progress)
     {
-        if (RepeatsAll)
+        if (Request is not null)
             return null;
 
         if (record.HasSucceededSince(AfterTerm, Version))

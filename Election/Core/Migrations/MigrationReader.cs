@@ -7,13 +7,13 @@ namespace AspireElection.Migrations;
 /// <summary>Reads the <see cref="MigrationRecord"/>, waiting for a store that is unavailable.</summary>
 /// <param name="context">The context of the main election.</param>
 /// <param name="migrationElection">The name of the migration election.</param>
-/// <param name="version">The version of this build's migrations.</param>
+/// <param name="job">This build's migrations, whose versioned steps remember each record.</param>
 /// <param name="database">The election's store, or null if it has no database to create.</param>
 /// <param name="progress">Advances when a read first shows that this build's migrations have succeeded.</param>
 internal sealed class MigrationReader(
     ElectionContext context,
     string migrationElection,
-    string version,
+    MigrationJob job,
     IDatabaseStore? database,
     MigrationProgress progress)
 {
@@ -30,7 +30,7 @@ internal sealed class MigrationReader(
     /// <summary>Lets work start if the record shows that this build's migrations have succeeded.</summary>
     public async Task AdvanceAsync(MigrationRecord record)
     {
-        if (progress.State == MigrationState.Pending && record.Job.Versions.Contains(version))
+        if (progress.State == MigrationState.Pending && record.Job.Versions.Contains(job.Version))
             await _advance.Value;
     }
 
@@ -44,7 +44,9 @@ internal sealed class MigrationReader(
         {
             try
             {
-                return await ReadOrCreateAsync(holdsLease, call.Token);
+                var record = await ReadOrCreateAsync(holdsLease, call.Token);
+                job.VersionedSteps.Remember(record);
+                return record;
             }
             catch (Exception exception)
             {

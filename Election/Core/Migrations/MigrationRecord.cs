@@ -10,12 +10,9 @@ namespace AspireElection.Migrations;
 /// </summary>
 /// <param name="Main">The record of the <c>migrations</c> job in the main ledger.</param>
 /// <param name="Own">The record of the <c>migrations</c> job in the migration election's ledger.</param>
-/// <param name="Steps">The versioned migration steps that succeeded.</param>
-internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyList<string> Steps)
+internal sealed record MigrationRecord(JobRecord Main, JobRecord Own)
 {
-    public const string StepsKey = Key + "/steps";
-
-    private const string Key = JobState.KeyPrefix + MigrationJob.JobName;
+    public const string Key = JobState.KeyPrefix + MigrationJob.JobName;
 
     /// <summary>
     /// The newer of the job records in the main ledger and the migration ledger, with the succeeded versions of both.
@@ -24,6 +21,12 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     {
         Versions = JobRecord.Recent([.. Main.Versions, .. Own.Versions]),
     };
+
+    /// <summary>The successes of versioned steps that a leader has mirrored.</summary>
+    public StepRecords MainSteps { get; private init; } = StepRecords.None;
+
+    /// <summary>The successes of versioned steps that their runs have recorded.</summary>
+    public StepRecords OwnSteps { get; private init; } = StepRecords.None;
 
     /// <summary>The term of the last run that began under the migration lease, or 0.</summary>
     public long LastTerm => Own.State?.LastTerm ?? 0;
@@ -86,9 +89,10 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     private static MigrationRecord From(
         IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string>? own) => new(
         RecordReader.Read(main, MigrationJob.JobName),
-        own is null ? JobRecord.None : RecordReader.Read(own, MigrationJob.JobName),
-        JobRecord.ParseVersions(own?.GetValueOrDefault(StepsKey)))
+        own is null ? JobRecord.None : RecordReader.Read(own, MigrationJob.JobName))
         {
+            MainSteps = StepRecords.From(main),
+            OwnSteps = own is null ? StepRecords.None : StepRecords.From(own),
             IsComplete = own is not null,
         };
 }

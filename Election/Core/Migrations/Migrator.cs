@@ -41,7 +41,7 @@ internal sealed class Migrator
         _election = election;
         var types = new TypeReloader(_context, _job.Clients, _stopping.Token);
         _progress = new MigrationProgress(types);
-        var reader = new MigrationReader(_context, election.Name, _job.Version, database, _progress);
+        var reader = new MigrationReader(_context, election.Name, _job, database, _progress);
         _shared = new(node, work with { Clock = _context.Clock }, new WorkSlot(job), _job, reader, _progress, types);
         _watch = new MigrationWatch(_shared);
         _check = new MigrationCheck(_shared);
@@ -55,6 +55,8 @@ internal sealed class Migrator
     public MigrationReader Reader => _shared.Reader;
 
     public string Version => _job.Version;
+
+    public VersionedSteps VersionedSteps => _job.VersionedSteps;
 
     public MigrationState State => _progress.State;
 
@@ -208,7 +210,7 @@ internal sealed class Migrator
         for (var failures = 1; MayMigrate; failures++)
         {
             if (_requests.TryTake())
-                need = need with { RepeatsAll = true };
+                need = need with { Request = new() };
 
             switch (await new MigrationAttempt(_shared, need, log).RunAsync(_election, stopping))
             {

@@ -15,6 +15,8 @@ internal sealed class ServiceMigrationStep<TService>(
 
     public string? VersionedName => version is null ? null : typeof(TService).ToString();
 
+    public string? GivenName { get; init; }
+
     public string? SkipReason => null;
 
     public bool RunsAtEachStart => version is null;

@@ -17,17 +17,18 @@ internal static class Providers
     public static bool IsPostgres(DatabaseFacade database) =>
         database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
 
+    /// <summary>Several providers serve MySQL and MariaDB.</summary>
+    public static bool IsMySql(DatabaseFacade database) =>
+        database.ProviderName?.Contains("MySql", StringComparison.OrdinalIgnoreCase) == true;
+
     /// <inheritdoc cref="GetConnection"/>
     public static bool HasDoubtfulAddress(DatabaseFacade database)
     {
         var connection = GetConnection(database);
-        var isKnownServer = IsPostgres(database) || IsOtherServer(database.ProviderName ?? "");
-        return isKnownServer && SqlTarget.HasDoubtfulAddress(new() { ConnectionString = connection.ConnectionString });
-
         // A file name or the address syntax of another driver can have any character.
-        static bool IsOtherServer(string provider) =>
-            provider.Contains("MySql", StringComparison.OrdinalIgnoreCase) ||
-            provider.EndsWith("SqlServer", StringComparison.Ordinal);
+        var isKnownServer = IsPostgres(database) || IsMySql(database) ||
+            database.ProviderName?.EndsWith("SqlServer", StringComparison.Ordinal) == true;
+        return isKnownServer && SqlTarget.HasDoubtfulAddress(new() { ConnectionString = connection.ConnectionString });
     }
 
     /// <exception cref="UnusableConnectionException">The connection string is invalid.</exception>

@@ -23,6 +23,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly SearchPathCheck _searchPath;
+    private readonly MigrationChecksums _checksums = new();
     private readonly bool _hasDoubtfulAddress;
     private readonly bool _hasSchema;
     private readonly bool _hasSeeding;
@@ -92,11 +93,21 @@ internal sealed class ContextMigrationStep : IMigrationStep
         return $"the model of {name} has changed since its last migration. Run 'dotnet ef migrations add'.";
     }
 
-    public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
+    public Task AllowRetryAsync(CancellationToken cancellationToken) => HideAddressAsync(async () =>
+    {
+        await using var scope = _createContext();
+        if (Providers.IsMySql(scope.Context.Database))
+            await new MySqlMigration(scope.Context, _election, _checksums).AllowRetryAsync(cancellationToken);
+    });
+
+    public Task RunAsync(JobContext context, CancellationToken cancellationToken) =>
+        HideAddressAsync(() => ApplyPendingAsync(cancellationToken));
+
+    private async Task HideAddressAsync(Func<Task> useDatabase)
     {
         try
         {
-            await ApplyPendingAsync(cancellationToken);
+            await useDatabase();
         }
         catch (Exception failure) when (_hasDoubtfulAddress && failure.GetBaseException() is DbException)
         {
@@ -130,6 +141,13 @@ internal sealed class ContextMigrationStep : IMigrationStep
             var migration = new PostgresMigration(scope.Context, _leaseDuration, watch);
             await migration.RunAsync(
                 token => MigrateAsync(scope.Context, migration.LockTimeout, token), cancellationToken);
+            return;
+        }
+
+        if (Providers.IsMySql(database))
+        {
+            var migration = new MySqlMigration(scope.Context, _election, _checksums);
+            await migration.RunAsync(token => MigrateAsync(scope.Context, lockTimeout: null, token), cancellationToken);
             return;
         }
 

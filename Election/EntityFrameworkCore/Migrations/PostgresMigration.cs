@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Migrations;
@@ -31,9 +30,15 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
         await OpenAsync(cancellationToken);
         try
         {
+            var pending = await CheckPendingAsync(cancellationToken);
+            await InvalidIndexes.DropAsync(context, pending, cancellationToken);
+            // A retry within EF Core would accept the invalid index that its first attempt has left.
+            var attempt = pending.TrueForAll(migration => migration.IsTransactional)
+                ? migrate
+                : token => new SingleAttempt(context).ExecuteAsync(migrate, token);
             var isDirect = await IsDirectAsync(cancellationToken);
-            await using var transactions = await ConfigureAsync(isDirect, cancellationToken);
-            await (isDirect ? watch.RunAsync(migrate, cancellationToken) : migrate(cancellationToken));
+            await using var transactions = await ConfigureAsync(pending, isDirect, cancellationToken);
+            await (isDirect ? watch.RunAsync(attempt, cancellationToken) : attempt(cancellationToken));
         }
         finally
         {
@@ -52,15 +57,30 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
         await Database.OpenConnectionAsync(cancellationToken);
     }
 
-    private async Task<PostgresMigrationTransactions> ConfigureAsync(bool isDirect, CancellationToken cancellationToken)
+    /// <summary>Returns the pending migrations, and throws if one is refused.</summary>
+    private async Task<List<ContextMigration>> CheckPendingAsync(CancellationToken cancellationToken)
     {
         using var untraced = Untraced.Start("bookkeeping");
-        var pending = (await Database.GetPendingMigrationsAsync(cancellationToken)).ToList();
+        var applied = (await Database.GetAppliedMigrationsAsync(cancellationToken)).ToList();
+        var pending = Database.GetMigrations().Except(applied, StringComparer.OrdinalIgnoreCase)
+            .Select(id => new ContextMigration(context, id)).ToList();
+        pending.ForEach(PartialCommitCheck.ThrowIfMarkerIsUnknown);
+        // A new database has no data to damage, and must accept the migrations that others have already applied.
+        if (applied.Count > 0)
+            pending.ForEach(PartialCommitCheck.ThrowIfSqlMayRepeat);
+
+        return pending;
+    }
+
+    private async Task<PostgresMigrationTransactions> ConfigureAsync(
+        List<ContextMigration> pending, bool isDirect, CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.Start("bookkeeping");
         if (pending.Count == 0 || HasCommandTimeout())
             return new(context, leaseDuration, lockTimeout: null);
 
         // Outside a transaction, only a session setting limits a lock wait, and a pooler may pass that to any client.
-        var isTransactional = pending.TrueForAll(IsTransactional);
+        var isTransactional = pending.TrueForAll(migration => migration.IsTransactional);
         if (!isTransactional && !isDirect)
             return new(context, leaseDuration, lockTimeout: null);
 
@@ -85,16 +105,6 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
         var settings = new DbConnectionStringBuilder { ConnectionString = Database.GetDbConnection().ConnectionString };
         var isInConnectionString = settings.ContainsKey("Command Timeout") || settings.ContainsKey("CommandTimeout");
         return isInConnectionString || Database.GetCommandTimeout() is not null;
-    }
-
-    /// <summary>Only the generated commands show it, because the provider suppresses transactions too.</summary>
-    private bool IsTransactional(string migrationId)
-    {
-        var assembly = context.GetService<IMigrationsAssembly>();
-        var migration = assembly.CreateMigration(assembly.Migrations[migrationId], Database.ProviderName!);
-        var model = context.GetService<IModelRuntimeInitializer>().Initialize(migration.TargetModel);
-        var commands = context.GetService<IMigrationsSqlGenerator>().Generate(migration.UpOperations, model);
-        return !commands.Any(command => command.TransactionSuppressed);
     }
 
     /// <summary>A pooler reports an invented process ID at login.</summary>

@@ -136,20 +136,23 @@ public sealed partial class CacheRefreshTests : SimulatedHostTests
             Assert.Equal(next.Node.Leadership!.Token, (await cache.GetEntryAsync()).Term);
         });
 
-    [Fact]
-    public void A_new_migration_is_followed_by_one_load() => Run(async () =>
-    {
-        await using var old = await WarmAsync("old");
-        for (var start = 0; start < 2; start++)
+    [Theory]
+    [InlineData(null, 2)]
+    [InlineData("v1", 1)]
+    public void Each_migration_run_that_executes_a_step_is_followed_by_one_load(string? version, int runs) =>
+        Run(async () =>
         {
-            await using var next = Create("next", election => election.AddStep(() => _price = 6));
-            await next.WaitForAsync();
-            await World.DelayAsync(TimeSpan.FromSeconds(5));
-        }
+            await using var old = await WarmAsync("old");
+            for (var start = 0; start < 2; start++)
+            {
+                await using var next = Create("next", election => election.AddStep(() => _price++, version));
+                await next.WaitForAsync();
+                await World.DelayAsync(TimeSpan.FromSeconds(5));
+            }
 
-        Assert.Equal(6, Peek(old));
-        Assert.Equal(["old", "old"], _loads);
-    });
+            Assert.Equal(5 + runs, Peek(old));
+            Assert.Equal(Enumerable.Repeat("old", 1 + runs), _loads);
+        });
 
     [Fact]
     public void A_run_once_job_reads_and_refreshes_without_waiting_for_the_run_behind_it() => Run(async () =>

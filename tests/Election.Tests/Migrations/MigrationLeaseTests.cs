@@ -101,7 +101,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
     public void Migration_steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated() => Run(async () =>
     {
         await using var replica = CreateReplica("one", election => election
-            .AddStep(() => _journal.Write("users"), "1")
+            .AddStep(() => _journal.Write("users"), "1", "users")
             .AddStep(() => _journal.Write("shop"))
             .AddStep(
                 () =>
@@ -110,7 +110,8 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
                     if (_journal.Count("data") == 1)
                         throw new TimeoutException();
                 },
-                "1"));
+                "1",
+                "data"));
 
         await replica.WaitForAsync();
 
@@ -283,8 +284,9 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
             new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "2" }.ToJson(),
             default);
         await Store.WriteAsync(term, "jobs/migrations/versions", JobRecord.ToJson(["1", "2"]), default);
-        await using var replica = CreateReplica("one", election =>
-            election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
+        await using var replica = CreateReplica("one", election => election
+            .AddStep(() => _journal.Write("shop"), "2", "shop")
+            .AddStep(() => _journal.Write("users"), "1", "users"));
 
         await replica.WaitForAsync();
 

@@ -109,7 +109,7 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
         new(node, _store, election =>
         {
             election.ListenFirst().AddMigrations<IServiceProvider>(
-                (_, _) => postgres.QueryAsync("CREATE TYPE size AS ENUM ('small')", _database), version: "1");
+                (_, _) => postgres.QueryAsync("CREATE TYPE size AS ENUM ('small')", _database), "1", name: "type");
             if (registration == "context")
             {
                 election.Services.AddDbContext<ShopContext>(
@@ -119,6 +119,6 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
             }
 
             election.Services.AddKeyedSingleton(registration == "data source" ? null : "shop", source);
-            election.AddMigrations<IServiceProvider>((_, _) => ReadAsync(source), version: "1");
+            election.AddMigrations<IServiceProvider>((_, _) => ReadAsync(source), "1", name: "read");
         });
 }

@@ -99,12 +99,17 @@ internal static class ReplicaExtensions
         return election;
     }
 
-    public static ElectionBuilder AddStep(this ElectionBuilder election, Action migrate, string? version = null) =>
-        election.AddMigrations<IServiceProvider>(
-            (_, _) =>
-            {
-                migrate();
-                return Task.CompletedTask;
-            },
-            version);
+    public static ElectionBuilder AddStep(
+        this ElectionBuilder election, Action migrate, string? version = null, string? name = null)
+    {
+        return name is null
+            ? election.AddMigrations<IServiceProvider>(RunAsync, version)
+            : election.AddMigrations<IServiceProvider>(RunAsync, version!, name);
+
+        Task RunAsync(IServiceProvider services, CancellationToken cancellationToken)
+        {
+            migrate();
+            return Task.CompletedTask;
+        }
+    }
 }

@@ -6,7 +6,7 @@ internal static class MigrationMutants
     public static IReadOnlyList<Mutant> All { get; } =
     [
         new("any build's success counts", "a new build works on the old schema",
-            In("MigrationReader", "record.Job.Versions.Contains(version)", "record.Job.Versions.Count > 0")),
+            In("MigrationReader", "record.Job.Versions.Contains(job.Version)", "record.Job.Versions.Count > 0")),
         new("a migration lease for each node", "two nodes migrate concurrently",
             In("MigrationElection", "new Candidate(name,", "new Candidate(name + node.Id.NodeId,")),
         new("an earlier run is shared", "a replica becomes ready on a replaced database",
@@ -22,7 +22,7 @@ internal static class MigrationMutants
         new("a canceled step that returns is recorded", "the schema stays half applied",
             In("MigrationJob", "JobAttempt.OnStepReturned(stopping);", "")),
         new("every run repeats all steps", "a step that is not idempotent is applied twice",
-            In("MigrationAttempt", "need.RepeatsAll", "true")),
+            In("MigrationAttempt", "need.Request", "new RepeatRequest()")),
     ];
 
     private static Edit In(string type, string original, string replacement) =>

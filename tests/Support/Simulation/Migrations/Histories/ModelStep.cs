@@ -15,11 +15,18 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
 
     public string Version => $"v{change.Version}";
 
-    public string? VersionedName => change.Kind == StepKind.Versioned ? Name : null;
+    public string? VersionedName => change.Kind == StepKind.Versioned ? ServiceType : null;
+
+    public string? GivenName => IsNamed ? Name : null;
 
     public string? SkipReason => null;
 
     public bool RunsAtEachStart => change.Kind == StepKind.Unchecked;
+
+    /// <summary>The steps after the first share a service type, and so need names.</summary>
+    private bool IsNamed => change is { Kind: StepKind.Versioned, Step: > 0 };
+
+    private string ServiceType => IsNamed ? "Shop" : "Users";
 
     public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
     {

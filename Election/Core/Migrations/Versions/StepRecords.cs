@@ -1,0 +1,87 @@
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
+
+/// <summary>What a ledger records about the versioned migration steps. Both lists have the latest entry last.</summary>
+/// <param name="Positions">
+/// The steps that have succeeded, by service type, position and version. Earlier releases read and write only this
+/// list, so named steps are in it too.
+/// </param>
+/// <param name="Notes">
+/// The named steps that have succeeded, the positions that a build with names has settled, and the lists of unnamed
+/// steps that have begun.
+/// </param>
+internal sealed record StepRecords(IReadOnlyList<string> Positions, IReadOnlyList<string> Notes)
+{
+    private const string PositionsKey = MigrationRecord.Key + "/steps";
+    private const string NotesKey = MigrationRecord.Key + "/step-notes";
+    private const string Settled = "settled ";
+    private const int MaxOthers = 100;
+
+    public static StepRecords None { get; } = new([], []);
+
+    public bool IsEmpty => Positions.Count + Notes.Count == 0;
+
+    public static StepRecords From(IReadOnlyDictionary<string, string> entries) =>
+        new(Parse(entries.GetValueOrDefault(PositionsKey)), Parse(entries.GetValueOrDefault(NotesKey)));
+
+    public bool HasSucceeded(VersionedStep step) =>
+        (step.NameId is { } id && Notes.Contains(id)) ||
+        (Positions.Contains(step.PositionId) && MayBelongTo(step, step.PositionId));
+
+    public bool HasAnyOf(string service) => PositionsOf(service).Any();
+
+    /// <summary>Whether the latest success at another position has the step's version, and may be the step's.</summary>
+    public bool MayHaveMoved(VersionedStep step) => PositionsOf(step.Service)
+        .Select(id => (Id: id, Parts: id[(step.Service.Length + 1)..].Split(':', 2)))
+        .GroupBy(entry => entry.Parts[0], (_, entries) => entries.Last())
+        .Any(latest => latest.Parts[^1] == step.Version && MayBelongTo(step, latest.Id));
+
+    public StepRecords With(StepRecords later) =>
+        new(Append(Positions, later.Positions), Append(Notes, later.Notes));
+
+    public StepRecords WithNote(string note) => this with { Notes = Append(Notes, [note]) };
+
+    public StepRecords WithSuccess(VersionedStep step) =>
+        With(new([step.PositionId], step.NameId is { } id ? [Settled + step.PositionId, id] : []));
+
+    /// <summary>Keeps the present positions of a service type from being attributed to later named steps.</summary>
+    public StepRecords Settle(string service) =>
+        this with { Notes = Append(Notes, [.. PositionsOf(service).Select(id => Settled + id)]) };
+
+    /// <summary>Keeps the entries of this build's steps, and the latest others for a rollback.</summary>
+    public StepRecords Trim(IReadOnlyCollection<VersionedStep> steps)
+    {
+        var positions = Keep(Positions, steps.Select(step => step.PositionId));
+        var settled = positions.Select(id => Settled + id).Intersect(Notes);
+        var others = Notes.Where(note => !note.StartsWith(Settled, StringComparison.Ordinal)).ToList();
+        return new(positions, [.. settled, .. Keep(others, steps.Select(step => step.NameId))]);
+
+        List<string> Keep(IReadOnlyList<string> entries, IEnumerable<string?> needed) =>
+            [.. entries.Where(needed.Concat(entries.TakeLast(steps.Count + MaxOthers)).ToHashSet().Contains)];
+    }
+
+    /// <summary>Writes the lists that differ from the stored ones.</summary>
+    public async Task WriteAsync(StepRecords stored, ILedger ledger, Leadership leadership)
+    {
+        using var call = leadership.Isolate(leadership.Ended);
+        // The notes come first, because without them, the position of a named step could be attributed to another.
+        if (!Notes.SequenceEqual(stored.Notes))
+            await ledger.WriteAsync(leadership.Term, NotesKey, JobRecord.ToJson(Notes), call.Token);
+
+        if (!Positions.SequenceEqual(stored.Positions))
+            await ledger.WriteAsync(leadership.Term, PositionsKey, JobRecord.ToJson(Positions), call.Token);
+    }
+
+    private static List<string> Parse(string? json) => [.. JobRecord.ParseVersions(json).OfType<string>()];
+
+    private static List<string> Append(IReadOnlyList<string> earlier, IReadOnlyList<string> later) =>
+        [.. earlier.Except(later), .. later];
+
+    /// <summary>An unnamed step accepts a settled position, because a rollback may return to its build.</summary>
+    private bool MayBelongTo(VersionedStep step, string positionId) =>
+        step.Name is null || !Notes.Contains(Settled + positionId);
+
+    private IEnumerable<string> PositionsOf(string service) =>
+        Positions.Where(id => id.StartsWith(service + '#', StringComparison.Ordinal));
+}
