@@ -18,7 +18,8 @@ internal sealed class ScriptedContext(DbContextOptions<ScriptedContext> options,
         new(database, election => election.AddMigrations<ScriptedContext>().Services
             .AddSingleton(change ?? NoChange)
             .AddDbContext<ScriptedContext>(options =>
-                database(ShopHost.AllowManyProviders(options).ReplaceService<IMigrationsAssembly, Migrations>())));
+                database(ShopHost.AllowManyProviders(options).ReplaceService<IMigrationsAssembly, Migrations>()))
+            .AddScoped(services => new ShopContext(services.GetRequiredService<DbContextOptions<ShopContext>>())));
 
     public static int CountFailures(ShopHost host) => host.Log.AsSpan().Count("job 'migrations' failed");
 
