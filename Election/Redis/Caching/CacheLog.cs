@@ -45,9 +45,4 @@ internal static partial class CacheLog
         "{Milliseconds:0} ms")]
     public static partial void FirstLoad(
         ILogger logger, string election, string cache, long term, int bytes, double milliseconds);
-
-    [LoggerMessage(132, LogLevel.Warning,
-        "Election '{Election}': readers of the cache '{Cache}' get the default of {Member} instead of its loaded " +
-        "value, because it has [JsonIgnore]. If they need it, select the data into a record without that attribute")]
-    public static partial void IgnoresMember(ILogger logger, string election, string cache, string member);
 }

@@ -36,9 +36,15 @@ public sealed class CacheWarmingOptions<T>
     /// <summary>
     /// Whether to share a value that JSON changes, for example by dropping a derived type or a string comparer. Every
     /// replica then serves the changed value, and one that JSON cannot write or parse fails the job. With the default,
-    /// false, each replica loads such a value for itself.
+    /// false, each replica loads such a value for itself. To accept only one loss, use <see cref="LossyMembers"/>.
     /// </summary>
     public bool AllowLossyJson { get; set; }
+
+    /// <summary>
+    /// The members that JSON may change, named as in event 125, such as <c>User.PasswordHash</c>. The value is shared
+    /// regardless, and readers get these members as parsing leaves them. All other members are still compared.
+    /// </summary>
+    public ISet<string> LossyMembers { get; } = new HashSet<string>(StringComparer.Ordinal);
 
     /// <summary>
     /// The service key of a Redis client, or else the name of a connection string. The default, null, uses the host's

@@ -80,7 +80,9 @@ public sealed class WarmCache<T>
     /// </remarks>
     /// <param name="cancellationToken">Cancels this caller's wait, but not the load.</param>
     /// <returns>The new value, which is never null.</returns>
-    /// <exception cref="InvalidOperationException">The run failed or was canceled.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The run failed or was canceled, or this node is on standby and an election in another store writes the value.
+    /// </exception>
     /// <exception cref="TimeoutException">
     /// No new value arrived within <see cref="CacheWarmingOptions{T}.ReadTimeout"/>.
     /// </exception>

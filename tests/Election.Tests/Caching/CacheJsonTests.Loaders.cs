@@ -82,22 +82,12 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
-    public void An_ignored_column_is_named_only_if_it_loses_its_value()
-    {
-        var encoded = Json<Settings[]>().Encode([new(), new() { Ignored = "a" }, new() { Ignored = "b" }]);
-
-        Assert.Null(encoded.Difference);
-        Assert.Equal("Settings.Ignored", Assert.Single(encoded.IgnoredLosses));
-        Assert.Empty(Json<Settings>().Encode(new()).IgnoredLosses);
-    }
-
-    [Fact]
-    public void An_ignored_property_that_is_computed_on_first_use_is_not_named()
+    public void An_ignored_property_that_is_computed_on_first_use_is_shared()
     {
         var article = new Article("home", null);
         Assert.Equal("/home", article.Path);
 
-        Assert.Empty(Json<Article>().Encode(article).IgnoredLosses);
+        SharedAsLoaded(article, value => value.Path);
     }
 
     [Fact]

@@ -34,7 +34,6 @@ public sealed partial class CacheJsonTests
         Shared(new Dictionary<string, byte[]>(StringComparer.Ordinal) { ["a"] = [1] });
         Shared(Enumerable.Range(0, 50).Select(id => new Order(id)).ToImmutableHashSet());
         Shared<ICollection<Rate>>(new HashSet<Rate>(ReferenceEqualityComparer.Instance) { Euro });
-        Shared(new Settings { Ignored = "a" });
         Shared<Shape>(new Circle(2));
     }
 
@@ -87,8 +86,8 @@ public sealed partial class CacheJsonTests
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(new Order(7), JsonSerializerOptions.Web);
 
-        Assert.Equal(json, Json<Order>().Encode(Json<Order>().Parse(json)).Json.ToArray());
-        Assert.Equal(7, Json<Entity>().Parse(json).Id);
+        Assert.Equal(json, Json<Order>().Encode(Json<Order>().Parse(json, JsonNotes.None)).Json.ToArray());
+        Assert.Equal(7, Json<Entity>().Parse(json, JsonNotes.None).Id);
     }
 
     [Fact]
@@ -96,7 +95,8 @@ public sealed partial class CacheJsonTests
     {
         Shared(new Rates([Euro]), Generated.Default.Rates);
         Shared(new Rate(null!, 1), Generated.Default.Rate);
-        Shared(new Settings { Ignored = "a" }, Generated.Default.Settings);
+        Shared(new Settings(), Generated.Default.Settings);
+        Lossy("Settings.Ignored", new Settings { Ignored = "secret" }, Generated.Default.Settings);
         Lossy("Entity.Id", Entity.Create(1), Generated.Default.Entity);
         Lossy("comparer", new(StringComparer.InvariantCulture), Generated.Default.DictionaryStringInt32);
         Lossy("IncludeFields", (1, 2), Generated.Default.ValueTupleInt32Int32);
@@ -117,18 +117,21 @@ public sealed partial class CacheJsonTests
         Rejected("Settings.Parent", """{"Parent":null}""", contract);
     }
 
-    private static CacheJson<T> Json<T>(JsonTypeInfo<T>? contract = null, bool allowLossy = false) => new(
-        new("shop", "catalog", TimeSpan.FromHours(1), null, new()
-        {
-            JsonTypeInfo = contract,
-            AllowLossyJson = allowLossy,
-        }));
+    private static CacheJson<T> Json<T>(
+        JsonTypeInfo<T>? contract = null, bool allowLossy = false, string? lossyMember = null)
+    {
+        var options = new CacheWarmingOptions<T> { JsonTypeInfo = contract, AllowLossyJson = allowLossy };
+        if (lossyMember is not null)
+            options.LossyMembers.Add(lossyMember);
+
+        return new(new("shop", "catalog", TimeSpan.FromHours(1), null, options));
+    }
 
     private static T Shared<T>(T value, JsonTypeInfo<T>? contract = null)
     {
         var encoded = Json(contract).Encode(value);
         Assert.Null(encoded.Difference);
-        return Json(contract).Parse(encoded.Json);
+        return Json(contract).Parse(encoded.Json, encoded.Notes);
     }
 
     private static void Lossy<T>(string name, T value, JsonTypeInfo<T>? contract = null)
@@ -141,7 +144,8 @@ public sealed partial class CacheJsonTests
 
     private static void Rejected<T>(string name, string json, JsonTypeInfo<T>? contract = null)
     {
-        var error = Assert.Throws<JsonException>(() => Json(contract).Parse(Encoding.UTF8.GetBytes(json)));
+        var bytes = Encoding.UTF8.GetBytes(json);
+        var error = Assert.Throws<JsonException>(() => Json(contract).Parse(bytes, JsonNotes.None));
         Assert.Contains(name, error.Message);
         Assert.DoesNotContain("secret", error.ToString());
     }

@@ -1,5 +1,6 @@
 using AspireElection.Caching;
 using AspireElection.Hosting;
+using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
@@ -68,6 +69,26 @@ public sealed class LeaderlessCacheTests : SimulatedHostTests
 
         Assert.Equal(7, await EditAsync(staged));
         Assert.DoesNotContain("staged", _loads);
+    });
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(8, false)]
+    [InlineData(8, true)]
+    public void A_refresh_on_standby_throws_while_the_leader_of_another_store_writes_the_value(
+        int secondsOnStandby, bool isRedisDown) => Run(async () =>
+    {
+        await using var old = await WarmAsync("old", Store);
+        await using var moved = await WarmAsync("moved", new InProcessStore(World.Clock), isStandby: true);
+        await World.DelayAsync(TimeSpan.FromSeconds(secondsOnStandby));
+        Redis.IsDown = isRedisDown;
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => EditAsync(moved));
+
+        Assert.Contains("cannot reach the leader", error.Message);
+        Redis.IsDown = false;
+        await World.DelayAsync(Period * 1.5);
+        Assert.Equal(6, await CacheOf(moved).GetAsync());
     });
 
     [Fact]

@@ -284,17 +284,60 @@ public sealed class WarmCacheTests : SimulatedHostTests
     });
 
     [Fact]
-    public void An_ignored_column_is_reported_once() => Run(async () =>
+    public void After_a_loss_replicas_load_for_themselves_and_a_reader_fails_with_the_member_at_MaxAge() =>
+        World.RunHosts(
+            async () =>
+            {
+                var till = new Till(null);
+                await using var leader = await Create("leader", Add).StartAsync();
+                await Test.LeadAsync(leader.Node);
+                await using var follower = await Create("follower", Add).StartAsync();
+                await using var reader = await Create("reader", each => each.AddWarmCache<Till>("till")).StartAsync();
+                await TillOf(reader).GetAsync();
+
+                till = new(null, IsLocked: true);
+                Assert.True((await TillOf(follower).RefreshAsync()).IsLocked);
+                Assert.True((await TillOf(leader).GetAsync()).IsLocked);
+                await World.DelayAsync(Period * 5);
+                Assert.False((await TillOf(reader).GetAsync()).IsLocked);
+
+                await World.DelayAsync(Period * 2);
+                var error = await Assert.ThrowsAsync<TimeoutException>(() => TillOf(reader).GetAsync().AsTask());
+                Assert.Contains("LossyMembers.Add(\"Till.IsLocked\")", error.Message);
+                Assert.Single(leader.Log, line => line.Contains("Till.IsLocked", StringComparison.Ordinal));
+
+                void Add(ElectionBuilder election) =>
+                    election.AddCacheWarming("till", Period, (_, _) => Task.FromResult(till));
+
+                static WarmCache<Till> TillOf(Replica replica) =>
+                    replica.Host.Services.GetRequiredService<WarmCache<Till>>();
+            },
+            limit: TimeSpan.FromHours(1));
+
+    [Fact]
+    public void A_build_with_a_renumbered_enum_loads_for_itself_until_it_leads() => Run(async () =>
     {
-        await using var leader = await Create("leader", election => election.AddCacheWarming(
-            "till", Period, (_, _) => Task.FromResult(new Till(null, IsLocked: true)))).StartAsync();
-        await Test.LeadAsync(leader.Node);
-        var cache = leader.Host.Services.GetRequiredService<WarmCache<Till>>();
+        await using var old = await Create("old", election => Add(election, OldRole.Editor)).StartAsync();
+        await Test.LeadAsync(old.Node);
+        await using var next = await Create("next", election => Add(election, NewRole.Editor)).StartAsync();
+        Assert.Equal((OldRole.Editor, true), await ReadRoleAsync<OldRole>(old));
+        Assert.Equal((NewRole.Editor, false), await ReadRoleAsync<NewRole>(next));
 
-        await cache.RefreshAsync();
-        await cache.RefreshAsync();
+        await Test.LoseAsync(old.Node);
+        await Test.LeadAsync(next.Node);
+        await World.DelayAsync(Period / 4);
 
-        Assert.Single(leader.Log, line => line.Contains("the default of Till.IsLocked", StringComparison.Ordinal));
+        Assert.Equal((OldRole.Editor, false), await ReadRoleAsync<OldRole>(old));
+        Assert.Equal((NewRole.Editor, true), await ReadRoleAsync<NewRole>(next));
+
+        static void Add<T>(ElectionBuilder election, T role) =>
+            election.AddCacheWarming("role", Period, (_, _) => Task.FromResult(role));
+
+        static async Task<(T Role, bool IsShared)> ReadRoleAsync<T>(Replica replica)
+        {
+            var entry = await replica.Host.Services.GetRequiredService<WarmCache<T>>().GetEntryAsync();
+            return (entry.Value, entry.Term != 0);
+        }
     });
 
     private static WarmCache<string> CacheOf(Replica replica) =>
@@ -327,6 +370,10 @@ public sealed class WarmCacheTests : SimulatedHostTests
             return _result(value);
         }
     }
+
+    private enum OldRole { Reader, Editor }
+
+    private enum NewRole { Guest, Reader, Editor }
 
     private sealed record Till(IPAddress? Address, [property: JsonIgnore] bool IsLocked = false);
 

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace AspireElection.Caching;
@@ -12,7 +13,14 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
     private const int MaxBytes = MaxMebibytes * 1024 * 1024;
 
+    private readonly TypeShapes _shapes = new();
+    private readonly SurveyRoutes _routes = new();
+    private int _lastObjectCount;
+
     private JsonTypeInfo<T> Contract => field ??= cache.Options.JsonTypeInfo ?? ReflectedContract.Extended<T>();
+
+    private JsonTypeInfo<T> CaseSensitiveContract =>
+        field ??= cache.Options.JsonTypeInfo ?? ReflectedContract.Extended<T>(hasCaseSensitiveNodes: true);
 
     /// <summary>The contract for a value with a field or a non-public setter that JSON does not support.</summary>
     private JsonTypeInfo<T> Fallback => cache.Options.JsonTypeInfo ?? ReflectedContract.Plain<T>();
@@ -63,34 +71,51 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
     private EncodedValue<T> Verify(T value, ReadOnlyMemory<byte> json, JsonTypeInfo<T> contract)
     {
+        var survey = ValueSurvey.OfLoaded(value, contract, _routes);
+        var notes = new JsonNotes(EnumNames.Format(survey.Enums), survey.HasCaseSensitiveNodes);
         if (cache.Options.AllowLossyJson)
-            return new(json, Parse(json), Difference: null);
+            return new(json, Parse(json, notes.HasCaseSensitiveNodes), Difference: null) { Notes = notes };
 
         T copy;
         try
         {
-            copy = Parse(json);
+            copy = Parse(json, notes.HasCaseSensitiveNodes);
         }
         catch (JsonException error)
         {
             return new(json, value, $"{error.Message} Select the data into records, arrays and dictionaries.");
         }
 
-        var comparison = new CopyComparison(contract.Options);
-        if (comparison.FindDifference(value, copy, contract) is { } difference)
-            return new(json, value, $"{difference} To share it regardless, set AllowLossyJson.");
-
-        return new(json, copy, Difference: null) { IgnoredLosses = comparison.IgnoredLosses };
+        var cutsCycles = contract.Options.ReferenceHandler == ReferenceHandler.IgnoreCycles;
+        var losses = new Losses(cache.Options.LossyMembers);
+        var comparison = new CopyComparison(_shapes, losses, cutsCycles, _lastObjectCount);
+        var difference = comparison.FindDifference(value, copy, contract, Members.NameOf(contract.Type));
+        _lastObjectCount = comparison.ObjectCount;
+        return difference is null ? new(json, copy, Difference: null) { Notes = notes } : new(json, value, difference);
     }
 
-    /// <exception cref="JsonException">The JSON is invalid or incomplete. The message contains no data.</exception>
-    public T Parse(ReadOnlyMemory<byte> json)
+    /// <summary>Parses a value that another build may have written.</summary>
+    /// <exception cref="JsonException">
+    /// The JSON is invalid or incomplete, or this build would misread an enum. The message contains no data.
+    /// </exception>
+    public T Parse(ReadOnlyMemory<byte> json, JsonNotes notes)
+    {
+        var value = Parse(json, notes.HasCaseSensitiveNodes);
+        if (notes.Enums is null)
+            return value;
+
+        var misread = EnumNames.FindMisread(notes.Enums, ValueSurvey.OfParsed(value, Contract, _routes).Enums);
+        return misread is null ? value : throw new JsonException(misread);
+    }
+
+    private T Parse(ReadOnlyMemory<byte> json, bool hasCaseSensitiveNodes)
     {
         string problem;
         try
         {
             var missing = CompletenessCheck.FindMissing(json, Contract);
-            if (missing is null && Deserialize(json.Span) is { } value)
+            var contract = hasCaseSensitiveNodes ? CaseSensitiveContract : Contract;
+            if (missing is null && Deserialize(json.Span, contract) is { } value)
                 return value;
 
             problem = missing is null ? "The value is null." : $"The JSON lacks {missing}.";
@@ -133,14 +158,14 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
         }
     }
 
-    private T? Deserialize(ReadOnlySpan<byte> json)
+    private T? Deserialize(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract)
     {
         try
         {
-            return JsonSerializer.Deserialize(json, Contract);
+            return JsonSerializer.Deserialize(json, contract);
         }
         catch (Exception error) when (
-            error is NotSupportedException or InvalidOperationException && Contract != Fallback)
+            error is NotSupportedException or InvalidOperationException && contract != Fallback)
         {
             // A JsonException means that a property has changed its type, which the fallback could overlook.
             return JsonSerializer.Deserialize(json, Fallback);

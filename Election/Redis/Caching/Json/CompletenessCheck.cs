@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -146,22 +145,11 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
         properties = new(options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : null);
         foreach (var property in contract.Properties)
         {
-            if (property is { Get: not null, IsExtensionData: false } && HoldsData(property, contract))
+            if (property is { Get: not null, IsExtensionData: false } && Members.HoldsData(property, contract))
                 properties.TryAdd(property.Name, new(properties.Count, property, IsAlwaysWritten(property)));
         }
 
         return _properties[contract] = properties;
-    }
-
-    private bool HoldsData(JsonPropertyInfo property, JsonTypeInfo owner)
-    {
-        if (Members.IsAssigned(property))
-            return true;
-
-        var handling = property.ObjectCreationHandling ??
-            owner.PreferredPropertyObjectCreationHandling ?? options.PreferredObjectCreationHandling;
-        var hasSetter = property.AttributeProvider is PropertyInfo { CanWrite: true };
-        return handling == JsonObjectCreationHandling.Populate || (hasSetter && !options.IgnoreReadOnlyProperties);
     }
 
     private bool IsAlwaysWritten(JsonPropertyInfo property)

@@ -6,6 +6,5 @@ namespace AspireElection.Caching;
 /// <param name="Difference">What JSON loses and the remedy, in full sentences, or null if it can be shared.</param>
 internal sealed record EncodedValue<T>(ReadOnlyMemory<byte> Json, T Served, string? Difference)
 {
-    /// <summary>The names of the ignored strings and value types whose loaded values readers do not get.</summary>
-    public IReadOnlyList<string> IgnoredLosses { get; init; } = [];
+    public JsonNotes Notes { get; init; } = JsonNotes.None;
 }

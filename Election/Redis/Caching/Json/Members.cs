@@ -28,6 +28,15 @@ internal static class Members
 
     public static bool IsFramework(Type type) => type.Namespace?.Split('.')[0] is "System" or "Microsoft";
 
+    /// <summary>Whether the type belongs to the runtime. An application's namespace can begin with Microsoft.</summary>
+    public static bool IsSystem(Type type) => type.Namespace?.Split('.')[0] is "System";
+
+    /// <summary>Treats an EF Core proxy as its entity, to which it adds no data.</summary>
+    public static Type TypeOf(object value) => WithoutProxy(value.GetType());
+
+    public static Type WithoutProxy(Type type) =>
+        type is { Namespace: "Castle.Proxies", BaseType: { } entity } ? entity : type;
+
     /// <summary>Whether the field's name follows a convention for the property's backing field.</summary>
     public static bool Backs(FieldInfo field, string property)
     {
@@ -54,6 +63,19 @@ internal static class Members
     /// <summary>Whether parsing assigns the property.</summary>
     public static bool IsAssigned(JsonPropertyInfo property) =>
         property.Set is not null || property.AssociatedParameter is not null;
+
+    /// <summary>Whether parsing assigns or fills the property, or would need to.</summary>
+    public static bool HoldsData(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        if (IsAssigned(property))
+            return true;
+
+        var handling = property.ObjectCreationHandling ??
+            owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling;
+        var hasSetter = property.AttributeProvider is PropertyInfo { CanWrite: true };
+        return handling == JsonObjectCreationHandling.Populate ||
+            (hasSetter && !owner.Options.IgnoreReadOnlyProperties);
+    }
 
     /// <summary>Lists the fields, including inherited ones, except for the framework's non-public fields.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A trimmed field is only not checked.")]

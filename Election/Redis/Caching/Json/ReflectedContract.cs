@@ -22,18 +22,21 @@ internal static class ReflectedContract
         TypeInfoResolver = JsonSerializerOptions.Web.TypeInfoResolver!.WithAddedModifier(Extend),
     };
 
+    private static JsonSerializerOptions CaseSensitiveNodes => field ??= JsonNodes.WithCaseSensitiveKeys(Options);
+
     /// <summary>Omits computed properties, which may depend on the clock or on a constructor's links.</summary>
     private static JsonSerializerOptions StoredOnly => field ??= CreateStoredOnly();
 
     public static JsonTypeInfo<T> Plain<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 
     /// <summary>Adds public fields to the web defaults, and restores what an entity encapsulates.</summary>
-    public static JsonTypeInfo<T> Extended<T>()
+    public static JsonTypeInfo<T> Extended<T>(bool hasCaseSensitiveNodes = false)
     {
         try
         {
-            Options.MakeReadOnly();
-            return (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
+            var options = hasCaseSensitiveNodes ? CaseSensitiveNodes : Options;
+            options.MakeReadOnly();
+            return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
         }
         catch (Exception error) when (error is InvalidOperationException or NotSupportedException)
         {

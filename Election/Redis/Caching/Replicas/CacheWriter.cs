@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using AspireElection.Jobs;
 using AspireElection.Timing;
 
@@ -8,7 +7,6 @@ namespace AspireElection.Caching;
 internal sealed class CacheWriter<T>(
     CacheContext<T> cache, ScopedLoad<T> loader, MissedRun<T> missed, CacheMetrics metrics)
 {
-    private readonly ConcurrentDictionary<string, bool> _loggedMembers = new();
     private long _writes;
     private long _loggedTerm;
     private string? _loggedDifference;
@@ -21,13 +19,15 @@ internal sealed class CacheWriter<T>(
         var startedAt = cache.Clock.GetTimestamp();
         var encoded = await metrics.CountAsync("leader", loader.LoadEncodedAsync(cancellationToken));
         var loadedAt = cache.Clock.GetTimestamp();
-        LogLosses(encoded);
+        LogDifference(encoded);
         var version = new CacheVersion(run.Term.Token, Interlocked.Increment(ref _writes))
         {
             Request = request,
             Size = encoded.Json.Length,
             Lifetime = cache.Definition.MaxAge,
             IsLossy = encoded.Difference is not null,
+            Difference = encoded.Difference,
+            Notes = encoded.Notes,
         };
 
         // A loader that swallows its cancellation may have returned only a part of the data.
@@ -65,17 +65,12 @@ internal sealed class CacheWriter<T>(
             CacheLog.FirstLoad(cache.Logger, cache.Election, cache.Name, term, bytes, duration.TotalMilliseconds);
     }
 
-    private void LogLosses(EncodedValue<T> encoded)
+    private void LogDifference(EncodedValue<T> encoded)
     {
         if (encoded.Difference is { } difference && difference != _loggedDifference)
             CacheLog.LosesData(cache.Logger, cache.Election, cache.Name, difference);
 
         _loggedDifference = encoded.Difference;
-        foreach (var member in encoded.IgnoredLosses)
-        {
-            if (_loggedMembers.TryAdd(member, true))
-                CacheLog.IgnoresMember(cache.Logger, cache.Election, cache.Name, member);
-        }
     }
 
     private async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)

@@ -3,14 +3,17 @@ using System.Globalization;
 namespace AspireElection.Caching;
 
 /// <summary>
-/// Describes one write of a shared value, as <c>TERM:WRITE:REQUEST:BYTES:LIFETIME_MS</c> and an optional
-/// <c>:lossy</c>. A value that an earlier release has stored has only the first two fields.
+/// Describes one write of a shared value, as <c>TERM:WRITE:REQUEST:BYTES:LIFETIME_MS</c> and optional fields,
+/// which a reader ignores unless it knows them. A value of an earlier release may have only the first two.
 /// </summary>
 /// <param name="Term">The fencing token of the writer.</param>
 /// <param name="Write">Increases within the term.</param>
 internal sealed record CacheVersion(long Term, long Write)
 {
     private const string LossyMark = "lossy";
+    private const string CaseMark = "case";
+    private const string DifferencePrefix = "difference=";
+    private const string EnumsPrefix = "enums=";
 
     /// <summary>Precedes every write.</summary>
     public static CacheVersion None { get; } = new(0, 0);
@@ -27,6 +30,11 @@ internal sealed record CacheVersion(long Term, long Write)
     /// <summary>Whether the JSON lacks something that the loader returned.</summary>
     public bool IsLossy { get; init; }
 
+    /// <summary>What the JSON lacks, for the error of a replica that cannot load for itself.</summary>
+    public string? Difference { get; init; }
+
+    public JsonNotes Notes { get; init; } = JsonNotes.None;
+
     public static CacheVersion Parse(string text)
     {
         var fields = text.Split(':');
@@ -36,7 +44,12 @@ internal sealed record CacheVersion(long Term, long Write)
             Size = Number(3),
             Lifetime = Number(4) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
             IsLossy = fields.Contains(LossyMark),
+            Difference = After(DifferencePrefix) is { } escaped ? Uri.UnescapeDataString(escaped) : null,
+            Notes = new(After(EnumsPrefix), fields.Contains(CaseMark)),
         };
+
+        string? After(string prefix) =>
+            fields.FirstOrDefault(field => field.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..];
 
         long? Number(int index) =>
             long.TryParse(fields.ElementAtOrDefault(index), CultureInfo.InvariantCulture, out var n) ? n : null;
@@ -51,7 +64,14 @@ internal sealed record CacheVersion(long Term, long Write)
 
     public override string ToString()
     {
-        var text = FormattableString.Invariant($"{Term}:{Write}:{Request}:{Size}:{Lifetime?.TotalMilliseconds:0}");
-        return IsLossy ? $"{text}:{LossyMark}" : text;
+        string?[] fields =
+        [
+            FormattableString.Invariant($"{Term}:{Write}:{Request}:{Size}:{Lifetime?.TotalMilliseconds:0}"),
+            IsLossy ? LossyMark : null,
+            Difference is null ? null : DifferencePrefix + Uri.EscapeDataString(Difference),
+            Notes.HasCaseSensitiveNodes ? CaseMark : null,
+            Notes.Enums is null ? null : EnumsPrefix + Notes.Enums,
+        ];
+        return string.Join(':', fields.OfType<string>());
     }
 }

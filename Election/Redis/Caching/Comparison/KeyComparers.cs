@@ -11,6 +11,7 @@ namespace AspireElection.Caching;
 internal static class KeyComparers
 {
     private static readonly ConcurrentDictionary<Type, PropertyInfo?> Properties = new();
+    private static readonly ConcurrentDictionary<Type, PropertyInfo?> Wrapped = new();
 
     private static readonly string[] DelegateComparers =
     [
@@ -36,16 +37,14 @@ internal static class KeyComparers
     public static bool IsSorted(object collection) =>
         collection.GetType().Name.Contains("Sorted", StringComparison.Ordinal);
 
-    public static bool Match(object loaded, object copy)
-    {
-        var expected = Of(loaded);
-        var actual = Of(copy);
-        var isSame = expected is StringComparer ? expected.Equals(actual) : expected?.GetType() == actual?.GetType();
-        return isSame && TreatCaseAlike(loaded, copy);
-    }
+    /// <summary>Returns the comparer as <see cref="Of"/> does, also from behind a read-only wrapper.</summary>
+    public static object? InEffect(object collection) =>
+        Wrapped.GetOrAdd(collection.GetType(), FindWrapped)?.GetValue(collection) is { } inner
+            ? InEffect(inner)
+            : Of(collection);
 
-    /// <summary>Tries a key in another case, because a read-only wrapper does not expose its comparer.</summary>
-    private static bool TreatCaseAlike(object loaded, object copy) => (loaded, copy) switch
+    /// <summary>Tries a key in another case, because a collection need not expose its comparer.</summary>
+    public static bool TreatCaseAlike(object loaded, object copy) => (loaded, copy) switch
     {
         (IDictionary { Keys: IEnumerable<string> keys } left, IDictionary right) =>
             InOtherCase(keys) is not { } key || !left.Contains(key) || right.Contains(key),
@@ -54,12 +53,19 @@ internal static class KeyComparers
         _ => true,
     };
 
-    private static string? InOtherCase(IEnumerable<string?> keys)
+    public static string? InOtherCase(IEnumerable<string?> keys)
     {
-        var key = keys.FirstOrDefault(key => key is not null && key.Any(char.IsAsciiLetter));
+        var key = keys.FirstOrDefault(key => key is not null && key.Any(HasCase));
         var upper = key?.ToUpperInvariant();
         return upper == key ? key?.ToLowerInvariant() : upper;
     }
+
+    private static bool HasCase(char letter) => char.ToUpperInvariant(letter) != char.ToLowerInvariant(letter);
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A wrapper is also tried with a key.")]
+    private static PropertyInfo? FindWrapped(Type type) => type.Namespace == "System.Collections.ObjectModel"
+        ? type.GetProperties(Members.Declared).FirstOrDefault(property => property.Name is "Dictionary" or "Set")
+        : null;
 
     [DynamicDependency("Comparer", typeof(Dictionary<,>))]
     [DynamicDependency("Comparer", typeof(HashSet<>))]

@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization.Metadata;
+
+namespace AspireElection.Caching;
+
+/// <summary>The type of an instance, and the contract of the member that holds it.</summary>
+internal readonly record struct TypeUse(Type Actual, JsonTypeInfo? Declared);
+
+/// <summary>Finds the contracts of a value's parts. Null means that JSON's view of a part is unknown.</summary>
+internal static class Contracts
+{
+    /// <summary>Returns the contract that the options of another contract have for a type.</summary>
+    public static JsonTypeInfo? Of(Type? type, JsonTypeInfo? outer) =>
+        type is not null && outer is not null && outer.Options.TryGetTypeInfo(type, out var found) ? found : null;
+
+    /// <summary>Returns null if the property's own converter writes it.</summary>
+    public static JsonTypeInfo? Of(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        property.CustomConverter is null ? Of(property.PropertyType, owner) : null;
+
+    /// <summary>Returns the contract that writes an instance of a nullable or a polymorphic type.</summary>
+    public static JsonTypeInfo? Narrow(JsonTypeInfo? declared, Type actual)
+    {
+        if (declared is null || declared.Type == actual)
+            return declared;
+
+        var isNullable = declared.Type.IsValueType && declared.Kind != JsonTypeInfoKind.None;
+        return isNullable || declared.PolymorphismOptions is not null ? Of(actual, declared) ?? declared : declared;
+    }
+}
