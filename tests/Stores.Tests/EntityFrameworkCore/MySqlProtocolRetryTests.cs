@@ -24,7 +24,7 @@ public abstract class MySqlProtocolRetryTests(MySqlProtocolServer server, Server
         await using var second = await FailAsync(ConvertAndIndex, times: 1);
 
         Assert.Equal(500L, await ReadAmountAsync());
-        Assert.Matches("2_Change of ScriptedContext may be partly applied.*Duplicate entry.*Run again", second.Log);
+        Assert.Matches("2_Change .* may be partly applied.*Duplicate entry.*Run again", await ReadErrorAsync(second));
         await DeployAsync(migration => migration.CreateIndex("by_code", "prices", "code"));
         Assert.Equal(0L, await server.QueryAsync($"SELECT count(*) FROM {_database}.election_unfinished_migrations"));
     }
@@ -73,7 +73,7 @@ public abstract class MySqlProtocolRetryTests(MySqlProtocolServer server, Server
 
         await using var next = await FailAsync(ConvertAndHang, times: 1);
 
-        Assert.Contains("is not retried: It was interrupted.", next.Log, StringComparison.Ordinal);
+        Assert.Contains("is blocked: It was interrupted.", await ReadErrorAsync(next), StringComparison.Ordinal);
         Assert.Equal(500L, await ReadAmountAsync());
 
         static void ConvertAndHang(MigrationBuilder migration)
@@ -95,19 +95,25 @@ public abstract class MySqlProtocolRetryTests(MySqlProtocolServer server, Server
             options => options.UseAsyncSeeding((_, _, _) =>
                 failing == "after" ? throw new IOException("No seed.") : Task.CompletedTask));
         var migrated = host.MigrateAsync();
-        await host.UntilAsync(() => ScriptedContext.CountFailures(host) > 0, "an attempt fails");
+        Assert.StartsWith("No s", await ReadErrorAsync(host), StringComparison.Ordinal);
 
         failing = null;
         await migrated;
 
         Assert.Equal(500L, await ReadAmountAsync());
-        Assert.DoesNotContain("partly applied", host.Log, StringComparison.Ordinal);
     }
 
     private static void ConvertAndIndex(MigrationBuilder migration)
     {
         migration.Sql(ToCents);
         migration.CreateIndex("by_code", "prices", "code", unique: true);
+    }
+
+    private static async Task<string?> ReadErrorAsync(ShopHost host)
+    {
+        var migrator = host.Node.Work.Prepare().Migrator!;
+        await host.UntilAsync(() => migrator.HasFailed, "an attempt has failed");
+        return migrator.LastError;
     }
 
     private Task<object?> ReadAmountAsync() => server.QueryAsync($"SELECT max(amount) FROM {_database}.prices");

@@ -144,7 +144,7 @@ internal sealed class MySqlMigration(DbContext context, string election, Migrati
     }
 
     private string Describe(string id, string error) =>
-        $"The migration {id} of {context.GetType().Name} may be partly applied, and is not retried: {error} Undo " +
+        $"The migration {id} of {context.GetType().Name} may be partly applied, so it is blocked: {error} Undo " +
         "its changes, and then send Run again to the job 'migrations', delete its row from " +
         $"{UnfinishedMigrations.Table}, or deploy a build that changes the migration.";
 }
