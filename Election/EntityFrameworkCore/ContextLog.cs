@@ -31,13 +31,4 @@ internal static partial class ContextLog
         "Election '{Election}': the model of {Context} has changed since its last migration, so its queries may " +
         "fail. Run 'dotnet ef migrations add'")]
     public static partial void ModelChanged(ILogger logger, string election, string context);
-
-    [LoggerMessage(
-        130,
-        LogLevel.Warning,
-        "Election '{Election}': the history table of {Context} is in the schema '{Found}', although the search path " +
-        "begins with '{First}', so the migrations that it lists are skipped. Call MigrationsHistoryTable(name, " +
-        "schema): with '{Found}' if the table is this deployment's, and with '{First}' if it is another's")]
-    public static partial void HistoryInLaterSchema(
-        ILogger logger, string election, string context, string found, string first);
 }

@@ -22,7 +22,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly TimeSpan _leaseDuration;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
-    private readonly SearchPathCheck _searchPath;
+    private readonly PostgresHistory _history = new();
     private readonly MigrationChecksums _checksums = new();
     private readonly bool _hasDoubtfulAddress;
     private readonly bool _hasSchema;
@@ -42,7 +42,6 @@ internal sealed class ContextMigrationStep : IMigrationStep
         using var scope = createContext();
         var context = scope.Context;
         Name = context.GetType().Name;
-        _searchPath = new((found, first) => ContextLog.HistoryInLaterSchema(logger, election, Name, found, first));
         _hasSchema = !Providers.IsInMemory(context.Database);
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
@@ -79,6 +78,17 @@ internal sealed class ContextMigrationStep : IMigrationStep
             return false;
 
         return RunsAtEachStart ? null : true;
+    }
+
+    public async Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken)
+    {
+        // The step checks its history when it runs, which is early enough if no other step precedes it.
+        if (allSteps[0] == this)
+            return;
+
+        await using var scope = _createContext();
+        if (Providers.IsPostgres(scope.Context.Database))
+            await _history.CheckAsync(scope.Context, cancellationToken);
     }
 
     /// <summary>EF Core would refuse a changed model, but it is not called if no migration is pending.</summary>
@@ -140,7 +150,12 @@ internal sealed class ContextMigrationStep : IMigrationStep
             var watch = new MigrationSessionWatch(database.GetDbConnection(), _createContext, _leaseDuration, _clock);
             var migration = new PostgresMigration(scope.Context, _leaseDuration, watch);
             await migration.RunAsync(
-                token => MigrateAsync(scope.Context, migration.LockTimeout, token), cancellationToken);
+                async token =>
+                {
+                    await _history.ThrowIfMisplacedAsync(scope.Context, token);
+                    await MigrateAsync(scope.Context, migration.LockTimeout, token);
+                },
+                cancellationToken);
             return;
         }
 
@@ -232,7 +247,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         using var untraced = Untraced.Start("bookkeeping");
         await using var scope = _createContext();
         var pending = Providers.IsPostgres(scope.Context.Database)
-            ? await PostgresHistory.ReadPendingAsync(scope.Context, _searchPath, cancellationToken)
+            ? await _history.ReadPendingAsync(scope.Context, cancellationToken)
             : await scope.Context.Database.GetPendingMigrationsAsync(cancellationToken);
         return pending.Any();
     }

@@ -76,6 +76,9 @@ internal sealed class SessionInput
         return _arrival;
     }
 
+    /// <summary>Closes the socket, which fails a call that Npgsql cannot cancel. Any thread may call this.</summary>
+    public void Abort() => _socket?.Dispose();
+
     private static bool Declares(MemberInfo? member, object? owner) =>
         member?.DeclaringType?.IsInstanceOfType(owner) == true;
 

@@ -53,7 +53,7 @@ internal sealed class StoreConnections : IDisposable
     /// <param name="leaseDuration">
     /// How long the connection may be idle before the operating system sends a TCP keepalive probe.
     /// </param>
-    /// <param name="timeout">The default command timeout.</param>
+    /// <param name="timeout">The default command timeout, which may be infinite.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<DedicatedSession> OpenSessionAsync(
         TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
@@ -74,7 +74,7 @@ internal sealed class StoreConnections : IDisposable
                 settings.TcpKeepAliveInterval = Sql.Seconds(leaseDuration / 3);
             }
 
-            settings.CommandTimeout = Sql.Seconds(timeout);
+            settings.CommandTimeout = timeout == Timeout.InfiniteTimeSpan ? 0 : Sql.Seconds(timeout);
             // A canceled statement ends its session without waiting for a server that may hang.
             settings.CancellationTimeout = -1;
             settings.MaxAutoPrepare = 0;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AspireElection.Fencing;
 using AspireElection.Stores.Postgres;
@@ -40,8 +39,6 @@ internal sealed partial class NonTransactionalScript(
 
     public async Task ApplyAsync(ScriptConnections connections, CancellationToken cancellationToken)
     {
-        var fileSpan = Activity.Current;
-        using var untraced = Untraced.Start("migrations");
         // The migration file's advisory lock and settings last as long as the session, so no other client may get that
         // session.
         await using var session = await connections.OpenAsync(cancellationToken);
@@ -57,18 +54,15 @@ internal sealed partial class NonTransactionalScript(
                 $"{File}: an earlier attempt is still running in the database. " +
                 "The file is retried when that has ended; no action is needed.");
         // Only this session is certain to be on the primary. A standby may lack steps, which would then be repeated.
-        var applied = await AppliedMigrations.ReadAsync(connection, searchPath: null, cancellationToken);
+        var applied = await AppliedMigrations.ReadAsync(connection, term.Election, ownFiles: null, cancellationToken);
         if (!applied.ContainsKey(File))
-            await RunStepsAsync(connection, applied, fileSpan, cancellationToken);
+            await RunStepsAsync(connection, applied, cancellationToken);
     }
 
     private async Task RunStepsAsync(
-        NpgsqlConnection connection,
-        Dictionary<string, string> applied,
-        Activity? fileSpan,
-        CancellationToken cancellationToken)
+        NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
     {
-        var session = new ScriptSession(script, connection, fileSpan);
+        var session = new ScriptSession(script, connection);
         Dictionary<string, int> occurrences = [];
         // A former leader is refused here, and again when each migration step is recorded in applied_migrations.
         await FencedAsync(_ => Task.CompletedTask, cancellationToken);
@@ -82,7 +76,7 @@ internal sealed partial class NonTransactionalScript(
                 $"{StepPrefix}{checksum[..12]}-{occurrences[checksum] = occurrences.GetValueOrDefault(checksum) + 1})");
             if (applied.ContainsKey(name) && !ChangesSettings(step[0]))
                 continue;
-            await DropInvalidIndexAsync(connection, session, step[0], cancellationToken);
+            await DropInvalidIndexAsync(connection, step[0], cancellationToken);
             foreach (var statement in step)
                 await session.RunAloneAsync(statement, cancellationToken);
             // The migration step has taken effect, so it is recorded even during a shutdown.
@@ -108,13 +102,13 @@ internal sealed partial class NonTransactionalScript(
     /// A failed CREATE INDEX CONCURRENTLY leaves an invalid index, which IF NOT EXISTS would accept as a success.
     /// </summary>
     private static async Task DropInvalidIndexAsync(
-        NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
+        NpgsqlConnection connection, SqlStatement statement, CancellationToken cancellationToken)
     {
         if (ConcurrentIndex().Match(statement.Text) is { Success: true, Groups: var names }
             && await connection.RunAsync(
                 [Sql.Command(FindInvalidIndex, names["index"].Value, names["table"].Value)],
                 cancellationToken) is string invalid)
-            await session.SendAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
+            await connection.RunAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
     }
 
     private IEnumerable<List<SqlStatement>> Steps()

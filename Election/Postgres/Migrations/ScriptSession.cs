@@ -1,21 +1,35 @@
-using System.Diagnostics;
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Sends the statements of a migration file over one connection.</summary>
-/// <param name="script">The file.</param>
-/// <param name="connection">An open connection.</param>
-/// <param name="fileSpan">The parent of the statements' spans. The caller's own statements are not traced.</param>
-internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connection, Activity? fileSpan)
+/// <summary>
+/// Sends the statements of a migration file over an open connection. The caller keeps them out of the traces, because a
+/// file has no parameters, so its text may include a password.
+/// </summary>
+internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connection)
 {
     private const int BatchSize = 500;
     private const string IdleTimeout = "idle_in_transaction_session_timeout";
 
-    /// <summary>Creates the statement that makes the server abort the transaction of a frozen process.</summary>
-    public static NpgsqlBatchCommand LimitIdleTime(TimeSpan limit) =>
-        new($"SET LOCAL {IdleTimeout} = {Sql.Milliseconds(limit)}");
+    // This does the deferred work of a COMMIT that is not sent. Triggers come first, because their statements may rely
+    // on deferred keys. SET CONSTRAINTS ALL could not be undone, and a name stands for all constraints that have it.
+    private const string RunDeferred = """
+        DO $$ DECLARE names text; BEGIN
+            FOR names IN
+                SELECT string_agg(DISTINCT format('%s.%I', connamespace::regnamespace, conname), ', ')
+                FROM pg_constraint c
+                WHERE condeferred AND has_schema_privilege(connamespace, 'USAGE')
+                    AND ARRAY[conrelid, confrelid] && ARRAY(SELECT relation FROM pg_locks WHERE pid = pg_backend_pid())
+                    AND NOT EXISTS (SELECT FROM pg_constraint
+                        WHERE (conname, connamespace) = (c.conname, c.connamespace) AND NOT condeferred)
+                GROUP BY contype = 't' ORDER BY contype = 't' DESC
+            LOOP
+                EXECUTE format('SET CONSTRAINTS %s IMMEDIATE', names);
+                EXECUTE format('SET CONSTRAINTS %s DEFERRED', names);
+            END LOOP;
+        END $$
+        """;
 
     /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
     public async Task RunInTransactionAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
@@ -23,9 +37,11 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
         List<SqlStatement> batch = [];
         foreach (var statement in script.Statements)
         {
+            if (statement.FollowsCommit)
+                batch.Add(new SqlStatement(RunDeferred, "DO ", statement.Line));
             if (statement.CopyData is null)
                 batch.Add(statement);
-            if (statement.CopyData is not null || batch.Count == BatchSize)
+            if (statement.CopyData is not null || batch.Count >= BatchSize)
                 await FlushAsync();
             if (statement.CopyData is not null)
                 await CopyAsync(statement, cancellationToken);
@@ -50,14 +66,9 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
             ? RunBatchAsync([statement], [], cancellationToken)
             : CopyAsync(statement, cancellationToken);
 
-    /// <summary>Sends commands without a timeout: a migration may take as long as its lease is renewed.</summary>
-    public async Task SendAsync(NpgsqlBatchCommand[] commands, CancellationToken cancellationToken)
-    {
-        Activity.Current = fileSpan;
-        await using var batch = connection.Batch(commands);
-        batch.Timeout = 0;
-        await batch.ExecuteNonQueryAsync(cancellationToken);
-    }
+    /// <summary>Creates the statement that makes the server abort the transaction of a frozen process.</summary>
+    private static NpgsqlBatchCommand LimitIdleTime(TimeSpan limit) =>
+        new($"SET LOCAL {IdleTimeout} = {Sql.Milliseconds(limit)}");
 
     private static bool MayChangeIdleTimeout(SqlStatement statement) =>
         statement.Text.Contains(IdleTimeout, StringComparison.OrdinalIgnoreCase)
@@ -69,7 +80,8 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
         var commands = statements.ConvertAll(statement => statement.ToCommand());
         try
         {
-            await SendAsync([.. commands, .. followedBy], cancellationToken);
+            await using var batch = connection.Batch([.. commands, .. followedBy]);
+            await batch.ExecuteNonQueryAsync(cancellationToken);
         }
         catch (PostgresException refused)
         {
@@ -83,7 +95,13 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
     {
         try
         {
+            // Npgsql cannot cancel the end of a COPY, at which the server checks foreign keys and runs triggers.
+            await using var abort = cancellationToken.Register(new SessionInput(connection).Abort);
             await ImportRowsAsync(statement, cancellationToken);
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(cancellationToken);
         }
         catch (PostgresException refused)
         {
@@ -93,7 +111,6 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
 
     private async Task ImportRowsAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
-        Activity.Current = fileSpan;
         await using var rows = await connection.BeginTextImportAsync(statement.Text, cancellationToken);
         // Disposing the writer completes the COPY, so the write is not cancelable: a partial set of rows would be
         // imported.

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AspireElection.Fencing;
 using AspireElection.Stores.Postgres;
 using Npgsql;
@@ -18,10 +17,10 @@ internal sealed class ScriptTransactions(
 
     private readonly PostgresFence _fence = new(connection, database, term, leaseDuration);
     private string? _lockTimeout;
-    private bool _hasAppliedFile;
+    private bool _hasHistory;
 
     /// <returns>Whether the session can apply another file.</returns>
-    public async Task<bool> ApplyAsync(SqlScript script, Activity? fileSpan, CancellationToken cancellationToken)
+    public async Task<bool> ApplyAsync(SqlScript script, CancellationToken cancellationToken)
     {
         // A stricter timeout of the session is kept, so it is read before the fence replaces it.
         _lockTimeout ??= (string?)await connection.RunAsync([new(ShortLockWait)], cancellationToken);
@@ -30,12 +29,14 @@ internal sealed class ScriptTransactions(
         // The applied_migrations row is inserted before the file can change the search path or the role. Its primary
         // key also excludes any other node that applies the same file.
         var record = AppliedMigrations.Add(script.Migration.File, script.Migration.Checksum, term);
+        // This check precedes the fence, whose table a new default search path hides too.
+        _hasHistory = _hasHistory || await AppliedMigrations.ExistsAsync(connection, term.Election, cancellationToken);
         await using var transaction =
-            await _fence.BeginAsync(_hasAppliedFile ? [label, record, limitLockWait] : [label], cancellationToken);
-        if (!_hasAppliedFile)
+            await _fence.BeginAsync(_hasHistory ? [label, record, limitLockWait] : [label], cancellationToken);
+        if (!_hasHistory)
         {
             // A predecessor may create the table until the fence is locked.
-            await AppliedMigrations.EnsureTableAsync(connection, cancellationToken);
+            await AppliedMigrations.EnsureTableAsync(connection, term.Election, cancellationToken);
             await using var batch = connection.Batch([record, limitLockWait]);
             await batch.ExecuteNonQueryAsync(cancellationToken);
         }
@@ -43,8 +44,8 @@ internal sealed class ScriptTransactions(
         if (record.RecordsAffected != 1)
             return false;
 
-        await new ScriptSession(script, connection, fileSpan).RunInTransactionAsync(leaseDuration, cancellationToken);
-        _hasAppliedFile = true;
-        return await reset.ResetAndCommitAsync(leaseDuration, cancellationToken);
+        await new ScriptSession(script, connection).RunInTransactionAsync(leaseDuration, cancellationToken);
+        _hasHistory = true;
+        return await reset.CommitAndResetAsync(cancellationToken);
     }
 }

@@ -7,8 +7,8 @@ namespace AspireElection.Jobs;
 
 /// <summary>
 /// Removes what a migration file leaves in its session. A pooler may lend the session to another client once the server
-/// has responded to the commit, so the reset is part of the file's transaction, where <c>DISCARD ALL</c> is not
-/// allowed. What the commit still needs is removed directly after it, in the same batch.
+/// has responded, so the reset is in the batch that commits, where <c>DISCARD ALL</c> is not allowed. It follows the
+/// commit, because deferred triggers need the file's settings and temporary tables, and its advisory locks.
 /// </summary>
 internal sealed partial class SessionReset
 {
@@ -16,7 +16,8 @@ internal sealed partial class SessionReset
     private const string Inspect = """
         SELECT has_table_privilege('pg_catalog.pg_db_role_setting', 'SELECT')
                 AND has_table_privilege('pg_catalog.pg_prepared_statements', 'SELECT')
-                AND has_table_privilege('pg_catalog.pg_trigger', 'SELECT')
+                AND has_function_privilege('pg_catalog.pg_prepared_statement()', 'EXECUTE')
+                AND has_language_privilege('plpgsql', 'USAGE')
                 AND has_function_privilege('pg_catalog.pg_advisory_unlock_all()', 'EXECUTE'),
             EXISTS (SELECT FROM pg_settings
                 WHERE source = 'session' AND setting <> reset_val AND name <> 'application_name'),
@@ -25,23 +26,31 @@ internal sealed partial class SessionReset
         """;
 
     // The catalog shows the effect of ALTER DATABASE and ALTER ROLE, even if a function or dynamic SQL ran them.
-    private const string ReadState = """
+    private const string ReadDefaults = """
         SELECT current_user
-                || ARRAY(SELECT s FROM pg_catalog.pg_db_role_setting s WHERE setdatabase IN (0, $1::oid))::text,
-            ARRAY(SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql),
-            EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgdeferrable)
+            || ARRAY(SELECT s FROM pg_catalog.pg_db_role_setting s WHERE setdatabase IN (0, $1::oid))::text
+        """;
+
+    // DEALLOCATE ALL would also remove the statements that a pooler has prepared for other clients.
+    private const string Deallocate = """
+        DO $$ DECLARE prepared text; BEGIN
+            FOR prepared IN SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql LOOP
+                EXECUTE pg_catalog.format('DEALLOCATE %I', prepared);
+            END LOOP;
+        END $$
         """;
 
     private const string Unlock = "SELECT pg_catalog.pg_advisory_unlock_all()::text";
 
-    private static readonly string[] ResetSettings = ["RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL"];
-
-    private static readonly string[] DiscardObjects =
-        ["CLOSE ALL", "UNLISTEN *", "DISCARD TEMP", "DISCARD SEQUENCES", "DISCARD PLANS"];
+    private static readonly string[] CommitAndReset =
+    [
+        "COMMIT", "RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL",
+        "CLOSE ALL", "UNLISTEN *", "DISCARD TEMP", "DISCARD SEQUENCES", "DISCARD PLANS",
+    ];
 
     private readonly NpgsqlConnection _connection;
     private readonly Login _login;
-    private string? _defaults;
+    private object? _defaults;
 
     private SessionReset(NpgsqlConnection connection, Login login)
     {
@@ -76,26 +85,18 @@ internal sealed partial class SessionReset
         !files.Any(file => IndirectState().IsMatch(file.Sql));
 
     /// <returns>Whether the session is equivalent to a new one.</returns>
-    public async Task<bool> ResetAndCommitAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
+    public async Task<bool> CommitAndResetAsync(CancellationToken cancellationToken)
     {
         if (!_login.MayReset)
         {
-            await _connection.RunAsync(Commands([.. ResetSettings, "COMMIT", .. DiscardObjects]), cancellationToken);
+            await _connection.RunAsync(Commands(CommitAndReset), cancellationToken);
             return false;
         }
 
-        var state = await ReadStateAfterAsync(
-            [.. Commands(ResetSettings), ScriptSession.LimitIdleTime(idleTimeout)], cancellationToken);
-        // DEALLOCATE ALL would also remove the statements that a pooler has prepared for other clients.
-        string[] discard = [.. DiscardObjects, .. state.Prepared.Select(name => $"DEALLOCATE {Sql.Quoted(name)}")];
-        // Deferred triggers may use temporary tables or change settings. Running them early with SET CONSTRAINTS would
-        // make the constraints immediate for their own statements too.
-        string[] commit = state.HasDeferrableTriggers
-            ? ["COMMIT", .. ResetSettings, .. discard]
-            : [.. discard, "COMMIT"];
-        // The file's advisory locks must protect its commit.
-        await _connection.RunAsync(Commands([.. commit, Unlock]), cancellationToken);
-        return !_login.HasSessionSettings && state.Defaults == _defaults;
+        var defaults = await _connection.RunAsync(
+            [.. Commands(CommitAndReset), Sql.Command(ReadDefaults, _login.DatabaseId), new(Deallocate), new(Unlock)],
+            cancellationToken);
+        return !_login.HasSessionSettings && Equals(defaults, _defaults);
     }
 
     private static async Task<SessionReset> InspectAsync(
@@ -105,7 +106,8 @@ internal sealed partial class SessionReset
             [new(Inspect)], row => new Login(row.GetBoolean(0), row.GetBoolean(1), row.GetInt64(2)), cancellationToken);
         var reset = new SessionReset(connection, logins[0]);
         if (logins[0].MayReset)
-            reset._defaults = (await reset.ReadStateAfterAsync([], cancellationToken)).Defaults;
+            reset._defaults =
+                await connection.RunAsync([Sql.Command(ReadDefaults, logins[0].DatabaseId)], cancellationToken);
         return reset;
     }
 
@@ -142,16 +144,5 @@ internal sealed partial class SessionReset
         | RegexOptions.ExplicitCapture)]
     private static partial Regex IndirectState();
 
-    private async Task<State> ReadStateAfterAsync(NpgsqlBatchCommand[] statements, CancellationToken cancellationToken)
-    {
-        var states = await _connection.QueryAsync(
-            [.. statements, Sql.Command(ReadState, _login.DatabaseId)],
-            row => new State(row.GetString(0), row.GetFieldValue<string[]>(1), row.GetBoolean(2)),
-            cancellationToken);
-        return states[0];
-    }
-
     private sealed record Login(bool MayReset, bool HasSessionSettings, long DatabaseId);
-
-    private sealed record State(string Defaults, string[] Prepared, bool HasDeferrableTriggers);
 }

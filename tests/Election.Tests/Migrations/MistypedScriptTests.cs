@@ -26,13 +26,27 @@ public sealed class MistypedScriptTests
 
     [Theory]
     [InlineData($"BEGIN TRAN;\n{Delete};\nCOMMIT TRAN;")]
-    [InlineData($"BEGIN TRANSACTION cleanup;\n{Delete};\nCOMMIT\nGO\n")]
+    [InlineData($"BEGIN TRANSACTION\ngo;\n{Delete};\nCOMMIT\nGO\n")]
     [InlineData($"BEGIN IMMEDIATE;\n{Delete};\nEND WORK")]
     [InlineData($"BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE, NOT DEFERRABLE;\n{Delete};\nCOMMIT AND NO CHAIN;")]
     [InlineData($"BEGIN -- the cleanup\n;\n{Delete};\nCOMMIT /* all /* of */ it */\n-- the end\n")]
     [InlineData($"SET client_encoding = 'UTF8';\nSET client_encoding TO LATIN1;\nSET NAMES E'UTF8';\n{Delete}")]
-    public void A_statement_that_is_not_sent_may_have_modes_a_name_and_comments(string sql) =>
+    public void A_statement_that_is_not_sent_may_have_modes_GO_and_comments(string sql) =>
         Assert.Equal(Delete, Assert.Single(Parse(sql).Statements).Text);
+
+    [Theory]
+    [InlineData("BEGIN\nANALYZE", "skipped-word")]
+    [InlineData("BEGIN TRANSACTION cleanup", "skipped-word")]
+    [InlineData("COMMIT\nGO\nCHECKPOINT", "skipped-word")]
+    [InlineData("EXPLAIN ANALYZE UPDATE t SET note = $1", "parameter")]
+    [InlineData("explain (analyze) insert into t values ($1)", "parameter")]
+    public void A_skipped_word_or_an_explained_parameter_is_rejected_without_a_marker(string statement, string check)
+    {
+        var marker = $"-- aspire-election:allow {check}";
+
+        Assert.Matches($"^1.sql: line 2: .*'{marker}'", ErrorOf($"SELECT 1;\n{statement};"));
+        Assert.NotEmpty(Parse($"{marker}\nSELECT 1;\n{statement};").Statements);
+    }
 
     [Fact]
     public void Outside_a_transaction_the_server_receives_a_BEGIN_that_lacks_its_semicolon() =>
@@ -67,6 +81,7 @@ public sealed class MistypedScriptTests
     [InlineData("UPDATE t SET note = $1")]
     [InlineData("INSERT INTO t VALUES (1, $2)")]
     [InlineData("CALL archive($1)")]
+    [InlineData("CREATE TABLE t AS SELECT $1 AS function")]
     [InlineData("UPDATE t SET procedure = $1 WHERE function = 'audit'")]
     public void A_parameter_without_a_value_is_rejected(string statement) =>
         Assert.Equal(
@@ -79,7 +94,6 @@ public sealed class MistypedScriptTests
     [InlineData("CREATE OR REPLACE FUNCTION f(int) RETURNS int RETURN $1 + 1")]
     [InlineData("CREATE PROCEDURE p(int) BEGIN ATOMIC INSERT INTO t VALUES ($1); END")]
     [InlineData("PREPARE p (int) AS UPDATE t SET cents = $1")]
-    [InlineData("EXPLAIN (GENERIC_PLAN) SELECT $1")]
     public void A_parameter_that_is_declared_or_quoted_is_sent(string statement) =>
         Assert.Equal([$"{statement}\n", Delete], Parse($"{statement}\n;{Delete}").Statements.Select(sent => sent.Text));
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using AspireElection.Hosting;
 using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.EntityFrameworkCore;
@@ -15,23 +16,27 @@ namespace AspireElection.Tests.Migrations;
 /// <summary>Tests deployments whose search path leads to tables that may be another deployment's.</summary>
 public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<PostgresServer>
 {
-    private const string Orders = "CREATE TABLE orders ()";
+    private const string Orders = "CREATE TABLE orders (); CREATE SCHEMA IF NOT EXISTS sales";
 
     private readonly string _database = $"shop_{Guid.NewGuid():N}";
 
     [Theory]
     [InlineData(true, "acme,public", "acme", Traits = [DriverTrait.Name, DriverTrait.Current])]
     [InlineData(false, "acme", null)]
-    public async Task A_tenant_that_finds_other_tables_is_warned_once_for_each_and_the_remedy_migrates_it(
+    public async Task A_tenant_without_tables_is_refused_and_the_remedy_migrates_it(
         bool usesContext, string correctedPath, string? schema)
     {
         Assert.Empty(await StartAsync(usesContext, searchPath: null));
 
-        var warnings = await StartAsync(usesContext, "acme,public");
+        var withoutSchema = await StartAsync(usesContext, "acme,public", isRefused: true);
+        await postgres.QueryAsync("CREATE SCHEMA acme; CREATE TABLE acme.election_fence ()", _database);
+        var withEmptySchema = await StartAsync(usesContext, "acme,public", isRefused: true);
+        await postgres.QueryAsync("DROP TABLE acme.election_fence", _database);
 
-        Assert.Equal(2, warnings.Count);
-        Assert.All(warnings, warning => Assert.Matches("'public'.*'acme'", warning));
-        Assert.Single(warnings, warning => warning.Contains("Schema option", StringComparison.Ordinal));
+        Assert.Single(withoutSchema, line => line.Contains("Schema option", StringComparison.Ordinal));
+        Assert.All(
+            [withoutSchema, withEmptySchema],
+            log => Assert.Contains(log, line => Regex.IsMatch(line, "'acme', which has no tables.*'public'")));
         Assert.Empty(await StartAsync(usesContext, correctedPath, schema));
         Assert.Equal(0L, await postgres.QueryAsync("SELECT count(*) FROM acme.orders", _database));
     }
@@ -39,17 +44,42 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     [Theory]
     [InlineData(true, Traits = [DriverTrait.Name, DriverTrait.Current])]
     [InlineData(false)]
-    public async Task A_database_that_is_older_than_its_first_schema_is_not_migrated_twice(bool usesContext)
+    public async Task An_empty_schema_that_is_named_after_the_user_is_no_tenant(bool usesContext)
     {
         await StartAsync(usesContext, searchPath: null);
-        // The default search path begins with the user's name.
         await postgres.QueryAsync("CREATE SCHEMA postgres", _database);
-        Assert.Equal(2, (await StartAsync(usesContext, searchPath: null)).Count);
 
-        await postgres.QueryAsync("ALTER TABLE IF EXISTS applied_migrations SET SCHEMA postgres", _database);
+        Assert.Empty(await StartAsync(usesContext, "\"$user\",public", storeSchema: "public"));
 
-        Assert.Empty(await StartAsync(usesContext, searchPath: null, schema: "public"));
         Assert.Equal(0L, await postgres.QueryAsync("SELECT count(to_regclass('postgres.orders'))", _database));
+    }
+
+    [Theory]
+    [InlineData(true, "sales", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(true, "stock", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(false, "sales")]
+    [InlineData(false, "stock")]
+    public async Task A_deployment_restarts_if_it_has_created_its_first_schema_or_has_tables_there(
+        bool usesContext, string first)
+    {
+        await StartAsync(usesContext, $"{first},public");
+        await postgres.QueryAsync("CREATE SCHEMA stock; CREATE TABLE stock.items ()", _database);
+
+        Assert.Empty(await StartAsync(usesContext, $"{first},public", storeSchema: "public"));
+    }
+
+    [Fact]
+    [Trait(DriverTrait.Name, DriverTrait.Current)]
+    public async Task EF_Core_does_not_start_a_second_history_in_a_schema_that_is_newer_than_the_first_history()
+    {
+        await StartAsync(usesContext: true, searchPath: null);
+        await postgres.QueryAsync(
+            "DROP TABLE orders; DELETE FROM \"Shop's History\"; CREATE SCHEMA postgres", _database);
+
+        var log = await StartAsync(usesContext: true, searchPath: null, isRefused: true);
+
+        Assert.Contains(log, line => line.Contains("would start another in 'postgres'", StringComparison.Ordinal));
+        Assert.Empty(await StartAsync(usesContext: true, searchPath: null, schema: "public"));
     }
 
     [Theory]
@@ -63,30 +93,40 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
         Assert.Empty(await StartAsync(usesContext: false, searchPath));
     }
 
-    /// <summary>Runs a host until it has migrated, and returns its warnings about the search path.</summary>
-    private async Task<List<string>> StartAsync(bool usesContext, string? searchPath, string? schema = null)
+    /// <summary>Runs a host until it has migrated or failed, and returns what it logs about the path.</summary>
+    private async Task<List<string>> StartAsync(
+        bool usesContext, string? searchPath, string? schema = null, string? storeSchema = null, bool isRefused = false)
     {
+        storeSchema ??= schema;
         await using var source = NpgsqlDataSource.Create(new NpgsqlConnectionStringBuilder(postgres.ConnectionString)
         {
             Database = _database,
             SearchPath = searchPath,
         });
-        using var log = new CapturingLogger(LogLevel.Warning);
+        using var log = new CapturingLogger(LogLevel.Information);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
         builder.Services.AddSingleton(source).AddDbContext<Tenant>(options => ShopHost.AllowManyProviders(options)
             .UseNpgsql(source, npgsql => npgsql.MigrationsHistoryTable("Shop's History", schema)));
         var election = builder.AddElection("shop");
         if (usesContext)
-            election.UseDbContext<Tenant>(options => options.Schema = schema).AddMigrations<Tenant>();
+            election.UseDbContext<Tenant>(options => options.Schema = storeSchema).AddMigrations<Tenant>();
         else
-            election.UsePostgres(options => options.Schema = schema).AddSqlMigrations(_ => [new("1.sql", Orders)]);
+            election.UsePostgres(store => store.Schema = storeSchema).AddSqlMigrations(_ => [new("1.sql", Orders)]);
 
         var host = builder.Build();
         await using ((IAsyncDisposable)host)
-            await host.GetElection("shop").WaitForJobAsync("migrations").WaitAsync(TimeSpan.FromMinutes(1));
+        {
+            var migrated = host.GetElection("shop").WaitForJobAsync("migrations");
+            await Wait.UntilAsync(
+                () => migrated.IsCompleted ||
+                    log.Lines.Any(line => line.Contains("will be retried", StringComparison.Ordinal)),
+                "the first attempt ends",
+                within: TimeSpan.FromMinutes(1));
+            Assert.True(migrated.IsCompletedSuccessfully != isRefused, string.Join('\n', log.Lines));
+        }
 
-        return [.. log.Lines.Where(line => line.Contains("search path begins", StringComparison.Ordinal))];
+        return [.. log.Lines.Where(line => line.Contains("search path", StringComparison.Ordinal))];
     }
 
     internal sealed class Tenant(DbContextOptions options) : DbContext(options);

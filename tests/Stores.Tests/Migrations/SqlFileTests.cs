@@ -42,11 +42,10 @@ public sealed class SqlFileTests(PostgresServer postgres) : SqlFileFacts(postgre
         };
         ActivitySource.AddActivityListener(listener);
 
-        // The name of the missing table distinguishes this trace from those of concurrent tests.
-        await FailAsync(Prices, $"DROP TABLE {Database}");
+        // The error code distinguishes this trace from those of concurrent tests.
+        await FailAsync(Prices, "DO $$ BEGIN RAISE SQLSTATE 'SPAN1'; END $$");
 
-        var step = spans.First(span => span.StatusDescription?.Contains(Database, StringComparison.Ordinal) == true)
-            .Parent!;
+        var step = spans.First(span => span.StatusDescription == "2.sql: error SPAN1").Parent!;
         Assert.Equal("migrate SQL files", step.DisplayName);
         Assert.Equal(
             ["1.sql: Unset", "2.sql: Error"],

@@ -232,7 +232,7 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
     }
 
     [Fact]
-    public async Task Only_the_statements_of_the_files_are_traced()
+    public async Task The_text_of_a_file_reaches_no_span_even_if_the_server_quotes_it()
     {
         ConcurrentQueue<Activity> spans = [];
         using var listener = new ActivityListener
@@ -242,13 +242,18 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
             ActivityStopped = spans.Enqueue,
         };
         ActivitySource.AddActivityListener(listener);
+        var secret = $"secret_{Guid.NewGuid():n}";
 
-        await MigrateAsync("SELECT 1", "SELECT 2", $"{SqlScript.Marker}\nSELECT 3");
+        var failure = await TryMigrateAsync(
+            $"SELECT '{secret}';\nCOPY sessions /* {secret} */ FROM stdin;\n1\n\\.\n",
+            $"{SqlScript.Marker}\nSELECT '{secret}'",
+            $"CREATE ROLE reports '{secret}'");
 
-        Assert.Equal(
-            ["1.sql: SELECT 1", "2.sql: SELECT 2", "3.sql: SELECT 3"],
-            spans.Where(span => span.Recorded && _database.Equals(span.GetTagItem("db.namespace")))
-                .Select(span => $"{span.Parent?.DisplayName}: {span.GetTagItem("db.query.text")}"));
+        Assert.Contains(secret, failure, StringComparison.Ordinal);
+        Assert.Contains(spans, span => span is { DisplayName: "3.sql", StatusDescription: "3.sql: error 42601" });
+        var traced = spans.Where(span => span.Recorded)
+            .Select(span => $"{span.StatusDescription} {string.Join(' ', span.TagObjects)}");
+        Assert.DoesNotContain(traced, text => text.Contains(secret, StringComparison.Ordinal));
     }
 
     private static string Expect(string condition) => $"DO $$ BEGIN ASSERT {condition}, $m${condition}$m$; END $$";

@@ -35,7 +35,7 @@ internal sealed class SearchPathCheck(SearchPathCheck.Report report)
     }
 
     /// <summary>Unlike <c>current_schema()</c>, this counts a schema that a skipped migration would create.</summary>
-    private static string? FirstSchema(string searchPath, string? userSchema) => searchPath
+    public static string? FirstSchema(string searchPath, string? userSchema) => searchPath
         .Split(',', StringSplitOptions.TrimEntries)
         .Select(ParseIdentifier)
         .Select(name => name == "$user" ? userSchema : name)
