@@ -13,6 +13,7 @@ namespace AspireElection.Tests.Migrations;
 /// <summary>Tests that SQL files share a session, and that each behaves as it would in a new one.</summary>
 public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime
 {
+    private const string AllowCopy = "-- aspire-election:allow copy";
     private const string RecordSession = "INSERT INTO public.sessions VALUES (pg_backend_pid())";
 
     private readonly string _database = $"shop_{Guid.NewGuid():n}";
@@ -77,7 +78,7 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
             """,
             "SELECT 'sad'::mood",
             "ALTER TYPE mood ADD VALUE 'glad'",
-            $"CREATE TEMP TABLE staging AS SELECT 'glad'::mood; {RecordSession}; SET search_path = ''",
+            $"CREATE TEMP TABLE staging AS SELECT 'glad'::mood; {RecordSession}",
             Expect("(TABLE moods) = 'glad'"));
 
     [Fact]
@@ -278,7 +279,8 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
         await using var replica = new Replica("node", store, election =>
         {
             election.Services.AddSingleton(_ => _source.Build());
-            election.AddSqlMigrations(_ => [.. files.Select((sql, i) => new SqlMigration($"{i + 1}.sql", sql))]);
+            election.AddSqlMigrations(
+                _ => [.. files.Select((sql, i) => new SqlMigration($"{i + 1}.sql", $"{AllowCopy}\n{sql}"))]);
         });
         var migrated = replica.WaitForAsync();
         await Wait.UntilAsync(
