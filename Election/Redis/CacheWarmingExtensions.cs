@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using AspireElection.Caching;
 using AspireElection.Jobs;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,6 +11,9 @@ namespace AspireElection.Hosting;
 /// <summary>Extension methods for keeping a value warm in Redis and in the memory of every replica.</summary>
 public static class CacheWarmingExtensions
 {
+    /// <summary>Native AOT would remove the metadata with which the leader compares the value's fields.</summary>
+    private const DynamicallyAccessedMemberTypes Compared = DynamicallyAccessedMemberTypes.AllFields;
+
     /// <summary>A reader does not know the period of the job, from which its checks and health follow.</summary>
     private static readonly TimeSpan ReaderPeriod = TimeSpan.FromMinutes(1);
 
@@ -38,7 +42,7 @@ public static class CacheWarmingExtensions
     /// <exception cref="ArgumentNullException">A required argument is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="period"/> is out of range.</exception>
     /// <exception cref="ArgumentException">The host already has a cache of this name and type.</exception>
-    public static ElectionBuilder AddCacheWarming<T>(
+    public static ElectionBuilder AddCacheWarming<[DynamicallyAccessedMembers(Compared)] T>(
         this ElectionBuilder election,
         string name,
         TimeSpan period,

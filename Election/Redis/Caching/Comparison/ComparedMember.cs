@@ -24,11 +24,11 @@ internal enum MemberRole
 /// <param name="Get">Reads it from its owner.</param>
 /// <param name="Place">Its name in messages, or null if the member that holds its owner is more helpful.</param>
 /// <param name="Role">How JSON treats it.</param>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Unused)]
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Unused)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimmed)]
 internal sealed record ComparedMember(Func<object, object?> Get, string? Place, MemberRole Role)
 {
-    private const string Unused = "A trimmed field is unused. The manual describes the limits of Native AOT.";
+    public const string Trimmed = "A trimmed member is unused. The manual describes the limits of Native AOT.";
 
     public JsonTypeInfo? Contract { get; private init; }
 

@@ -7,7 +7,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace AspireElection.Caching;
 
 /// <summary>What has to be compared in an instance of one type, under one contract.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "What is trimmed is compared in another way.")]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = ComparedMember.Trimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = ComparedMember.Trimmed)]
 internal sealed class TypeShape
 {
     private readonly HashSet<object> _constants;
