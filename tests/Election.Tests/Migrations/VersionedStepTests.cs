@@ -61,7 +61,7 @@ public sealed class VersionedStepTests : SimulatedHostTests
     [InlineData("a1 b1", "not all have a name")]
     [InlineData("A1 b2", "not all have a name")]
     [InlineData("A1 A1", "'a' with version '1' was added twice")]
-    public void The_host_does_not_start_if_two_steps_cannot_be_told_apart(string build, string expected) =>
+    public void The_host_does_not_start_if_two_steps_cannot_be_distinguished(string build, string expected) =>
         Run(async () =>
         {
             await using var replica = Create(build);

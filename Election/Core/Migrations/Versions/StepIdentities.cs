@@ -5,7 +5,7 @@ internal static class StepIdentities
 {
     private const string AddNames = "Give each a name, as in AddMigrations(migrate, version: \"1\", name: \"prices\")";
 
-    /// <exception cref="InvalidOperationException">Two steps cannot be told apart.</exception>
+    /// <exception cref="InvalidOperationException">Two steps cannot be distinguished.</exception>
     public static OrderedDictionary<IMigrationStep, VersionedStep> Of(IReadOnlyList<IMigrationStep> steps)
     {
         OrderedDictionary<IMigrationStep, VersionedStep> identities = [];
