@@ -161,7 +161,7 @@ public sealed class VersionedStepTests : SimulatedHostTests
         {
             await using var leader = await Create("A1 B1").LeadAsync();
             await leader.WaitForAsync();
-            await using var follower = await Create("A1 B1").StartAsync();
+            await using var follower = await Create("A1 B1", waits: false).StartAsync();
             await World.DelayAsync(TimeSpan.FromSeconds(1));
 
             await LoseRecordsAsync(leader);
@@ -177,15 +177,18 @@ public sealed class VersionedStepTests : SimulatedHostTests
         await replica.WaitForAsync();
     }
 
-    private Replica Create(string build) =>
-        new($"node-{Guid.NewGuid():N}", Store, election =>
+    private Replica Create(string build, bool waits = true) => new(
+        $"node-{Guid.NewGuid():N}",
+        Store,
+        election =>
         {
             foreach (var step in build.Split(' '))
             {
                 var change = step.ToLowerInvariant();
                 election.AddStep(() => Apply(change), version: step[1..], char.IsUpper(step[0]) ? change[..1] : null);
             }
-        });
+        },
+        options => options.WaitForMigrations = waits);
 
     private void Apply(string change)
     {
