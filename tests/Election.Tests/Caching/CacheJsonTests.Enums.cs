@@ -35,6 +35,7 @@ public sealed partial class CacheJsonTests
         Misread<Box<Role?>[], Box<Inserted?>[]>([new(null), new(Role.Reader)]);
         Misread<Dictionary<string, HashSet<Role>>, Dictionary<string, List<Inserted>>>(new() { ["a"] = [0] });
         Misread<Box<(int, Role)?>, Box<(int, Inserted)?>>(new((1, Role.Editor)));
+        Misread<Memory<Role>, Memory<Inserted>>(new[] { Role.Editor });
         Misread<Box<Role>, Named<Inserted>>(new(Role.Editor));
         Misread<Wrapped<Role>, Wrapped<Inserted>>(new(new(Role.Editor)));
 

@@ -14,7 +14,7 @@ internal enum Visit
     /// <summary>The object has another copy, which makes no difference: it is equal, or an empty collection.</summary>
     Repeated,
 
-    /// <summary>The object has another copy, or is also a constant, and readers could tell the two apart.</summary>
+    /// <summary>The object has another copy, or is also a constant, and readers could distinguish them.</summary>
     Split,
 }
 

@@ -14,8 +14,6 @@ internal sealed class TypeShape
     private readonly HashSet<object> _constants;
     private readonly MethodInfo? _toArray;
 
-    [DynamicDependency("ToArray", typeof(Memory<>))]
-    [DynamicDependency("ToArray", typeof(ReadOnlyMemory<>))]
     public TypeShape(Type type, JsonTypeInfo? contract)
     {
         Type = type;
@@ -23,10 +21,10 @@ internal sealed class TypeShape
         Items = Contracts.Of(contract?.ElementType, contract);
         Keys = Contracts.Of(contract?.KeyType, contract);
         var isSystem = Caching.Members.IsSystem(type);
-        var isMemory = isSystem && type.Name is "Memory`1" or "ReadOnlyMemory`1";
+        _toArray = Caching.Members.ToArrayOfMemory(type);
+        var isMemory = _toArray is not null;
         var isCollection = isMemory || Caching.Members.IsCollection(type);
         var isDelegate = type.IsAssignableTo(typeof(Delegate));
-        _toArray = isMemory ? type.GetMethod("ToArray") : null;
         _constants = FindConstants(type);
         Members = isMemory || isDelegate ? [] : ComparedMember.AllOf(type, contract);
         WhenCreated = isSystem && type.Name == typeof(Lazy<>).Name ? LazyValue.Of(type) : null;

@@ -37,6 +37,13 @@ internal static class Members
     public static Type WithoutProxy(Type type) =>
         type is { Namespace: "Castle.Proxies", BaseType: { } entity } ? entity : type;
 
+    /// <summary>Returns null unless the type is a memory, which JSON writes as an array but is no sequence.</summary>
+    [DynamicDependency("ToArray", typeof(Memory<>))]
+    [DynamicDependency("ToArray", typeof(ReadOnlyMemory<>))]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The dependencies keep the method.")]
+    public static MethodInfo? ToArrayOfMemory(Type type) =>
+        IsSystem(type) && type.Name is "Memory`1" or "ReadOnlyMemory`1" ? type.GetMethod("ToArray") : null;
+
     /// <summary>Whether the field's name follows a convention for the property's backing field.</summary>
     public static bool Backs(FieldInfo field, string property)
     {

@@ -15,7 +15,7 @@ internal sealed record SurveyRoute(Func<object, object?> Get, string? Name, Json
 /// <summary>The parts of one type that may lead to an enum or a <see cref="JsonNode"/>.</summary>
 internal sealed record SurveyParts(SurveyRoute[] Members, bool HasItems, JsonTypeInfo? Keys, JsonTypeInfo? Items);
 
-/// <summary>Tells <see cref="ValueSurvey"/> where to search, so that it skips the data that cannot matter.</summary>
+/// <summary>Lists the parts that <see cref="ValueSurvey"/> must visit, so that it skips all other data.</summary>
 internal sealed class SurveyRoutes
 {
     private readonly ConcurrentDictionary<TypeUse, SurveyParts> _parts = new();
@@ -25,6 +25,12 @@ internal sealed class SurveyRoutes
 
     private static SurveyParts Find(Type type, JsonTypeInfo? declared)
     {
+        if (Members.ToArrayOfMemory(type) is { } toArray)
+        {
+            var array = new SurveyRoute(memory => toArray.Invoke(memory, null), null, Contract: null, IsParsed: true);
+            return new([array], HasItems: false, Keys: null, Items: null);
+        }
+
         var contract = declared?.Type == typeof(object)
             ? Contracts.Of(type, declared)
             : Contracts.Narrow(declared, type);
