@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using AspireElection.Fencing;
+using AspireElection.Migrations;
 using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
 using Npgsql;
@@ -24,11 +25,6 @@ internal sealed partial class NonTransactionalScript(
     private const string Timeouts =
         "SELECT pg_catalog.set_config('idle_session_timeout', $1, false), " +
         "pg_catalog.set_config('idle_in_transaction_session_timeout', $1, false)";
-
-    private const string FindInvalidIndex = """
-        SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
-        WHERE NOT indisvalid AND c.relname = (parse_ident($1))[1]::name AND indrelid = to_regclass($2)
-        """;
 
     private string File => script.Migration.File;
 
@@ -98,15 +94,12 @@ internal sealed partial class NonTransactionalScript(
     private static bool ChangesSettings(SqlStatement statement) =>
         statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
 
-    /// <summary>
-    /// A failed CREATE INDEX CONCURRENTLY leaves an invalid index, which IF NOT EXISTS would accept as a success.
-    /// </summary>
     private static async Task DropInvalidIndexAsync(
         NpgsqlConnection connection, SqlStatement statement, CancellationToken cancellationToken)
     {
-        if (ConcurrentIndex().Match(statement.Text) is { Success: true, Groups: var names }
+        if (IndexStatement.Parse(statement.Text) is { } created
             && await connection.RunAsync(
-                [Sql.Command(FindInvalidIndex, names["index"].Value, names["table"].Value)],
+                [Sql.Command(IndexStatement.FindInvalid, created.Index, created.Table)],
                 cancellationToken) is string invalid)
             await connection.RunAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
     }
@@ -150,10 +143,4 @@ internal sealed partial class NonTransactionalScript(
     [GeneratedRegex(
         @"\ASELECT\s+(pg_catalog\.)?set_config\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex SetConfig();
-
-    [GeneratedRegex(
-        """\ACREATE\s+(UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+(IF\s+NOT\s+EXISTS\s+)?""" +
-        """(?<index>"[^"]+"|[\w$]+)\s+ON\s+(ONLY\s+)?(?<table>("[^"]+"|[\w$.])+)""",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex ConcurrentIndex();
 }

@@ -137,7 +137,7 @@ public sealed class VersionedStepTests : SimulatedHostTests
     [Theory]
     [InlineData("a1", "A1 C2")]
     [InlineData("A1 B1", "C2 B1 A1")]
-    public void A_running_replica_records_its_steps_again_after_the_store_has_lost_its_data(string build, string next) =>
+    public void A_leader_records_its_steps_again_after_the_store_has_lost_its_data(string build, string next) =>
         Run(async () =>
         {
             await DeployAsync(build);

@@ -107,7 +107,7 @@ internal sealed class MySqlMigration(DbContext context, string election, Migrati
         _begun = id;
     }
 
-    /// <summary>Returns whether the migration is known to be applied, as it is if only the seeding has failed.</summary>
+    /// <summary>Returns whether the migration is known to be applied, as after a failure of the seeding.</summary>
     private async Task<bool> TryRecordEndAsync(string id, string error)
     {
         using var untraced = Untraced.Start("bookkeeping");

@@ -28,7 +28,7 @@ internal sealed class UnfinishedMigrations(DbContext context, string election)
     public string? FindError(string migration, string checksum) =>
         Query($"SELECT error FROM {Table} WHERE migration = @p0 AND checksum = @p1", migration, checksum) as string;
 
-    /// <summary>Commits a row before the migration's first command, so that it also outlasts a killed process.</summary>
+    /// <summary>Commits a row before the migration's first command, so that it outlasts a killed process.</summary>
     public void Add(string migration, string checksum)
     {
         Query($"INSERT INTO {Table} VALUES (@p0, @p1, @p2, 'It was interrupted.')", migration, checksum, election);
