@@ -72,6 +72,14 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
+    public void A_hash_code_that_only_one_side_has_computed_is_no_difference()
+    {
+        Assert.Equal(7, Shared(new Hashed[] { new(7) }.Distinct().ToList()).Single().Id);
+        Assert.Contains(new(7), Shared(new HashSet<Hashed>([new(7)], ReferenceEqualityComparer.Instance)));
+        Lossy("Hashed._hashCode", new Hashed(7).WithHashCode(8));
+    }
+
+    [Fact]
     public void Common_types_and_collections_of_the_framework_are_shared()
     {
         var rates = Enumerable.Range(0, 50).Select(id => new Rate($"{id}", id)).ToArray();
@@ -164,6 +172,16 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
+    public void A_node_with_a_time_or_bytes_is_shared()
+    {
+        var at = new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.FromHours(1));
+
+        var node = Shared(new JsonObject { ["at"] = at, ["key"] = JsonValue.Create<byte[]>([251, 239, 190]) });
+
+        Assert.Equal((at, "++++"), ((DateTimeOffset)node["at"]!, (string?)node["key"]));
+    }
+
+    [Fact]
     public void Properties_match_in_any_case_beside_a_node_that_does_not()
     {
         var notes = Json<Box<JsonObject>>().Encode(new(new() { ["a"] = 1 })).Notes;
@@ -180,6 +198,19 @@ public sealed partial class CacheJsonTests
         public static Func<T>? Create { get; set; }
 
         public void Change(Action<T> change) => change(_state);
+    }
+
+    private sealed class Hashed(int id)
+    {
+        private int? _hashCode;
+
+        public int Id { get; } = id;
+
+        public Hashed WithHashCode(int hashCode) => new(Id) { _hashCode = hashCode };
+
+        public override bool Equals(object? obj) => obj is Hashed other && other.Id == Id;
+
+        public override int GetHashCode() => _hashCode ??= Id;
     }
 
     private sealed class Page : List<int>

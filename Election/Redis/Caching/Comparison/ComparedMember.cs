@@ -40,7 +40,7 @@ internal sealed record ComparedMember(Func<object, object?> Get, string? Place, 
     /// <summary>Whether JSON writes a given owner's value, if that depends on the value.</summary>
     public Func<object, object?, bool>? IsWritten { get; private init; }
 
-    /// <summary>Calls the getter that may assign the field on first use.</summary>
+    /// <summary>Calls the getter or method that may assign the field on first use.</summary>
     public Func<object, object?>? Fill { get; private init; }
 
     /// <summary>Lists the properties before the fields, which their getters may assign.</summary>
@@ -92,11 +92,7 @@ internal sealed record ComparedMember(Func<object, object?> Get, string? Place, 
         var listed = contract?.Properties.FirstOrDefault(listed => Members.Backs(field, Members.NameOf(listed)));
         var isPublic = property?.GetMethod is { IsPublic: true };
         var place = Members.IsSystem(owner) ? null : PlaceOf(owner, isPublic ? property!.Name : Members.NameOf(field));
-        var mayBeLazy = !field.IsInitOnly && property is { CanWrite: false } && property.GetIndexParameters() is [];
-        return new(field.GetValue, place, FindRole())
-        {
-            Fill = mayBeLazy ? property!.GetValue : null,
-        };
+        return new(field.GetValue, place, FindRole()) { Fill = FindFill(field, property) };
 
         MemberRole FindRole()
         {
@@ -109,6 +105,20 @@ internal sealed record ComparedMember(Func<object, object?> Get, string? Place, 
             // A contract omits a public property only on purpose.
             return contract is not null && isPublic ? MemberRole.Ignored : MemberRole.Private;
         }
+    }
+
+    private static Func<object, object?>? FindFill(FieldInfo field, PropertyInfo? property)
+    {
+        if (field.IsInitOnly)
+            return null;
+
+        if (property is { CanWrite: false } && property.GetIndexParameters() is [])
+            return property.GetValue;
+
+        // A common base class of entities keeps its hash code once a set or a query has requested it.
+        var isHashCode =
+            field.FieldType == typeof(int?) && field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase);
+        return isHashCode ? owner => owner.GetHashCode() : null;
     }
 
     /// <summary>Native AOT removes the metadata of fields, but a generated contract keeps that of properties.</summary>

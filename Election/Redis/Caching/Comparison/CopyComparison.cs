@@ -200,9 +200,10 @@ internal sealed class CopyComparison(TypeShapes shapes, Losses losses, bool cuts
     private string? CompareMember(object loaded, object copy, object? expected, ComparedMember member, string place)
     {
         var actual = member.Get(copy);
-        if (actual is null && expected is not null && member.Fill is { } fill)
+        if (member.Fill is { } fill && (actual is null) != (expected is null))
         {
-            fill(copy);
+            fill(actual is null ? copy : loaded);
+            expected = member.Get(loaded);
             actual = member.Get(copy);
         }
 

@@ -18,7 +18,11 @@ internal static class JsonNodes
 
     /// <summary>Compares the texts, which unlike <see cref="JsonNode.DeepEquals"/> does not expand the copy.</summary>
     public static bool AreEqual(JsonNode loaded, JsonNode copy) => ReferenceEquals(loaded, copy) ||
-        (loaded.ToJsonString() == copy.ToJsonString() && TreatsCase(loaded, IgnoresCase(copy)));
+        (MeanTheSame(loaded.ToJsonString(), copy.ToJsonString()) && TreatsCase(loaded, IgnoresCase(copy)));
+
+    /// <summary>The plus sign in a time or in Base64 is escaped only after it has been parsed as a string.</summary>
+    private static bool MeanTheSame(string loaded, string copy) =>
+        loaded == copy || JsonElement.DeepEquals(JsonElement.Parse(loaded), JsonElement.Parse(copy));
 
     private static bool TreatsCase(JsonNode? node, bool ignoresCase)
     {
