@@ -27,10 +27,10 @@ internal interface IMigrationStep
     bool RunsAtEachStart => false;
 
     /// <summary>
-    /// Checks the database for pending migrations without changing it, and throws if it cannot be read. Null if only
-    /// running the step can show whether any are pending.
+    /// Returns true unless the database shows a pending migration. It does not change the database, and throws if that
+    /// cannot be read.
     /// </summary>
-    Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken);
+    Task<bool> IsUpToDateAsync(CancellationToken cancellationToken);
 
     /// <summary>
     /// Throws if the migration step would refuse to run, so that the steps before it are not applied either.

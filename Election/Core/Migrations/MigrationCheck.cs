@@ -59,7 +59,6 @@ internal sealed class MigrationCheck(MigrationContext context)
         if (!hasSucceeded || Job.RunsAtEachStart)
             return false;
 
-        var status = record.Job.State?.Status;
         var outageAt = Clock.After(DatabaseTimeout);
         var check = FindAsync(() => Job.IsUpToDateAsync(stopping), stopping);
         while (!await check.CompletesWithinAsync(ReportInterval, Clock, stopping))
@@ -68,8 +67,8 @@ internal sealed class MigrationCheck(MigrationContext context)
             // Work that needs only an earlier success must not depend on the database.
             await context.Reader.AdvanceAsync(record);
             log.Report("the database has not responded yet");
-            // A run in progress can block the check with its locks.
-            if (Clock.GetTimestamp() >= outageAt && status != LeaderJobStatus.Running)
+            var mayBeOutage = Clock.GetTimestamp() >= outageAt && !context.Progress.HostReleased.IsCompleted;
+            if (mayBeOutage && await IsStalledWithoutRunAsync(check, stopping))
                 context.Progress.ReleaseHost();
         }
 
@@ -77,24 +76,32 @@ internal sealed class MigrationCheck(MigrationContext context)
         if (finding == Finding.Unavailable)
             context.Progress.ReleaseHost();
 
-        var hasNothingToClear = status is LeaderJobStatus.Done or LeaderJobStatus.Running;
+        var hasNothingToClear = record.Job.State?.Status is LeaderJobStatus.Done or LeaderJobStatus.Running;
         return finding == Finding.UpToDate && hasNothingToClear;
     }
 
-    /// <summary>Whether a node that runs no steps may stop waiting, once its build has succeeded.</summary>
+    /// <inheritdoc cref="MigrationJob.IsUpToDateForPassiveNodeAsync"/>
     public async Task<bool> IsDoneForPassiveNodeAsync(MigrationRecord record, CancellationToken stopping) =>
-        await FindAsync(async () => !await Job.IsKnownToBePendingAsync(record, stopping), stopping) == Finding.UpToDate;
+        await FindAsync(() => Job.IsUpToDateForPassiveNodeAsync(record, stopping), stopping) == Finding.UpToDate;
 
-    private static async Task<Finding> FindAsync(Func<Task<bool?>> isUpToDate, CancellationToken stopping)
+    private static async Task<Finding> FindAsync(Func<Task<bool>> isUpToDate, CancellationToken stopping)
     {
         try
         {
-            return await isUpToDate() == true ? Finding.UpToDate : Finding.Pending;
+            return await isUpToDate() ? Finding.UpToDate : Finding.Pending;
         }
         catch (Exception exception) when (!stopping.IsCancellationRequested)
         {
             // A migration run will hit the same error and record it.
             return DatabaseOutage.IsCauseOf(exception) ? Finding.Unavailable : Finding.Pending;
         }
+    }
+
+    /// <summary>A run can block the check with its locks, and may have begun since the record was read.</summary>
+    private async Task<bool> IsStalledWithoutRunAsync(Task check, CancellationToken stopping)
+    {
+        var reading = context.Reader.PeekAsync(log: null, stopping);
+        await Task.WhenAny(check, reading);
+        return !check.IsCompleted && (await reading).Job.State?.Status != LeaderJobStatus.Running;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ServiceMigrationStep<TService>(
 
     public bool RunsAtEachStart => version is null;
 
-    public Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken) => Task.FromResult<bool?>(null);
+    public Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) => Task.FromResult(true);
 
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
     {

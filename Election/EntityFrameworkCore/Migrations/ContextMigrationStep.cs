@@ -72,13 +72,8 @@ internal sealed class ContextMigrationStep : IMigrationStep
     /// <summary>EF Core seeds on each call of <c>Migrate</c>, also when no migration is pending.</summary>
     public bool RunsAtEachStart => _hasSchema && _hasSeeding;
 
-    public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
-    {
-        if (_hasSchema && await IsolatedTask.Start(() => HasPendingAsync(cancellationToken)))
-            return false;
-
-        return RunsAtEachStart ? null : true;
-    }
+    public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) =>
+        !_hasSchema || !await IsolatedTask.Start(() => HasPendingAsync(cancellationToken));
 
     public async Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken)
     {
@@ -130,7 +125,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private async Task ApplyPendingAsync(CancellationToken cancellationToken)
     {
         // Even with nothing pending, EF Core would need the permission to create its history table.
-        if (await IsKnownToBeUpToDateAsync(cancellationToken))
+        if (await IsKnownToBeUpToDateAsync(cancellationToken) && !RunsAtEachStart)
             return;
         await using var scope = _createContext();
         var database = scope.Context.Database;
@@ -182,7 +177,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     {
         try
         {
-            return await IsUpToDateAsync(cancellationToken) == true;
+            return await IsUpToDateAsync(cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {

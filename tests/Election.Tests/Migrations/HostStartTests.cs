@@ -221,6 +221,21 @@ public sealed class HostStartTests : SimulatedHostTests
     });
 
     [Fact]
+    public void A_check_that_is_blocked_by_a_run_that_began_after_it_is_no_outage() => Run(async () =>
+    {
+        await (await Create("first", AddSchema).StartAsync()).DisposeAsync();
+        var replaced = new Database { Fault = token => Task.Delay(TimeSpan.FromSeconds(8), World.Clock, token) };
+        await using var blocked = Create("blocked", AddSchema, store: Begin(Outage.FrozenDatabase));
+        await using var migrating = Create("migrating", election => election.AddMigrationStep(_ => replaced));
+
+        var start = blocked.StartAsync();
+        await migrating.StartAsync().WaitAsync(LongTime, World.Clock);
+
+        Assert.Equal(["first listens", "migrating listens"], _journal.Lines);
+        await start;
+    });
+
+    [Fact]
     public void A_replica_that_started_during_an_outage_migrates_the_database_if_it_returns_empty() => Run(async () =>
     {
         await (await Create("first", AddSchema).StartAsync()).DisposeAsync();
@@ -308,7 +323,7 @@ public sealed class HostStartTests : SimulatedHostTests
 
         public string? SkipReason => null;
 
-        public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
+        public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken)
         {
             await Fault(cancellationToken);
             return IsMigrated;

@@ -12,9 +12,6 @@ internal sealed class SearchPathCheck(SearchPathCheck.Report report)
 
     public delegate void Report(string foundSchema, string firstSchema);
 
-    /// <summary>Whether the table has been found, in whichever schema.</summary>
-    public bool IsDone => Volatile.Read(ref _isDone);
-
     /// <summary>Returns the columns that a query selects for <see cref="Inspect"/>.</summary>
     /// <param name="table">The table's name, quoted as in a statement.</param>
     public static string Columns(string table) => $"""

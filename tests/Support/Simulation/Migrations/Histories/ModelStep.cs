@@ -28,10 +28,10 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
 
     private string ServiceType => IsNamed ? "Shop" : "Users";
 
-    public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
+    public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken)
     {
         if (change.Kind != StepKind.Checked)
-            return null;
+            return true;
 
         await Task.Delay(QueryTime, process.Host.Clock, cancellationToken);
         return rollout.Database.Has(change);
