@@ -13,7 +13,7 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
     private const string IdleTimeout = "idle_in_transaction_session_timeout";
 
     // This does the deferred work of a COMMIT that is not sent. Triggers come first, because their statements may rely
-    // on deferred keys. SET CONSTRAINTS ALL could not be undone, and a name stands for all constraints that have it.
+    // on deferred keys. SET CONSTRAINTS ALL could not be undone, and a name selects all constraints that have it.
     private const string RunDeferred = """
         DO $$ DECLARE names text; BEGIN
             FOR names IN

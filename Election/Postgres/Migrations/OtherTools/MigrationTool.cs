@@ -4,7 +4,7 @@ namespace AspireElection.Jobs;
 /// <param name="Name">The tool's name, for display.</param>
 /// <param name="Columns">The columns that identify the table.</param>
 /// <param name="Query">
-/// Selects the name and the version of each applied file, and whether the row also stands for all lower versions. The
+/// Selects the name and the version of each applied file, and whether the row also covers all lower versions. The
 /// table is called <c>history</c>.
 /// </param>
 internal sealed record MigrationTool(string Name, string[] Columns, string Query)

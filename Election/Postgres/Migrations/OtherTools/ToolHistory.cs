@@ -84,6 +84,6 @@ internal sealed class ToolHistory
     private bool HasVersion(FileVersion? version) => version is not null &&
         (_versions.Contains(version.Value) || string.CompareOrdinal(version.Value, _baseline) <= 0);
 
-    /// <summary>An applied file. A baseline also stands for all lower versions.</summary>
+    /// <summary>An applied file. A baseline also covers all lower versions.</summary>
     public sealed record Row(string? Name, string? Version, bool IsBaseline);
 }
