@@ -1,5 +1,4 @@
 using AspireElection.Hosting;
-using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
