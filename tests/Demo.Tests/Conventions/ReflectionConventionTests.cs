@@ -16,6 +16,7 @@ public sealed partial class ReflectionConventionTests
             .Where(file => !Path.GetRelativePath(library, file).Split(Path.DirectorySeparatorChar).Contains("obj"))
             // The cache inspects the types of the application's values, not those of a dependency.
             .Where(file => !file.Contains(Path.Combine("Caching", "Json"), StringComparison.Ordinal))
+            .Where(file => !file.Contains(Path.Combine("Caching", "Comparison"), StringComparison.Ordinal))
             // These inspect the application's job classes.
             .Where(file => Path.GetFileName(file) is not ("JobFields.cs" or "UnboundMembers.cs"))
             .Select(File.ReadAllText)

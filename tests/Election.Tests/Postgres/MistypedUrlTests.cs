@@ -26,7 +26,7 @@ public sealed class MistypedUrlTests
     public void A_URL_with_a_wrong_separator_between_parameters_is_invalid(string query)
     {
         Assert.False(PostgresConnectionString.TryRead($"postgres://u:p@h/db?{query}", out _, out var problem));
-        Assert.EndsWith("separated by &", problem, StringComparison.Ordinal);
+        Assert.Contains("separated by &; expected", problem, StringComparison.Ordinal);
     }
 
     [Theory]

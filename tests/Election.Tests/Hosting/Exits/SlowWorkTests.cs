@@ -232,7 +232,7 @@ public sealed class SlowWorkTests : ExitTests
                 election.AddHostedService(_ => new Worker(_ => WorkAsync()));
                 break;
             case "migration":
-                election.AddMigrations<IServiceProvider>((_, _) => WorkAsync());
+                election.ListenFirst().AddMigrations<IServiceProvider>((_, _) => WorkAsync());
                 break;
             case "partition":
                 election.AddPartitionedJob("billing", Hourly, 1, (_, _) => WorkAsync());
