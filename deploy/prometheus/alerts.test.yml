@@ -73,6 +73,25 @@ tests:
         exp_samples:
           - { labels: '{alertname="ElectionJobIsOverdue"}', value: 1 }
 
+  - name: a failed night that moves to another node and is then retried, beside a failure that is soon overcome
+    interval: 1m
+    input_series:
+      - series: election_job_unfinished{election_name="shop",instance="a",election_job="invoices"}
+        values: 1x20
+      - series: election_job_unfinished{election_name="shop",instance="b",election_job="invoices"}
+        values: 0x20 1x19 0x10
+      - series: election_job_unfinished{election_name="shop",instance="b",election_job="report"}
+        values: 1x20 0x30
+    promql_expr_test:
+      - expr: count by (alertname, election_job) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+      - expr: count by (alertname, election_job) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="ElectionJobHasUnfinishedRuns",election_job="invoices"}', value: 1 }
+      - expr: count by (alertname, election_job) (ALERTS{alertstate="firing"})
+        eval_time: 43m
+
   - name: a node that is cut off, and then all nodes
     interval: 15s
     input_series:

@@ -75,6 +75,17 @@ groups:
           summary: "The job {{ $labels.election_job }} of {{ $labels.election_name }} has not succeeded in time"
           runbook_url: docs/guides/alerts.md#overdue-job
 
+      # A run is listed from its first failure, so the delay leaves time for its next attempts. A replaced node's last
+      # value bridges the time until its partitions report from their next owner.
+      - alert: ElectionJobHasUnfinishedRuns
+        expr: max by (election_name, election_job) (max_over_time(election_job_unfinished[90s])) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The job {{ $labels.election_job }} of {{ $labels.election_name }} has failed or missed occurrences"
+          runbook_url: docs/guides/alerts.md#unfinished-runs
+
       # The other reasons have their own rules. The delay outlasts the last sample of a replaced node.
       - alert: ElectionWorkIsNotDone
         expr: |

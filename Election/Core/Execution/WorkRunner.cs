@@ -162,7 +162,8 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         var record = RecordReader.Read(entries, definition.Name);
         var isRequested = commands.RequestApplies && commands.Request > record.Control.RunRequest;
         var isQueued = commands.KeyRequest?.Id > record.KeyRequest ||
-            commands.Retries?.Requests.Any(retry => retry.Id > record.ServedRetry) == true;
+            commands.Retries?.Requests.Any(retry => retry.Id > record.ServedRetry) == true ||
+            commands.Backfills?.ListAfter(record.ServedBackfill, commands.Key).Any() == true;
         if (isRequested || isQueued || record.State?.Plan?.Current is not null)
             await context.Commands.RefreshAsync()
                 .CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);

@@ -35,11 +35,15 @@ public sealed class ApiDescriptionTests
             [
                 "GET admin/{name}/jobs (name): 200",
                 "POST admin/{name}/jobs/{job}/cancel (name job): 202",
+                "POST admin/{name}/jobs/{job}/dismiss (name job scheduledTime): 202",
+                "POST admin/{name}/jobs/{job}/partitions/dismiss (name job key scheduledTime): 202",
                 "POST admin/{name}/jobs/{job}/partitions/run (name job key): 202",
+                "POST admin/{name}/jobs/{job}/partitions/run-occurrence (name job key scheduledTime): 202",
                 "POST admin/{name}/jobs/{job}/pause (name job): 202",
                 "POST admin/{name}/jobs/{job}/resume (name job): 202",
                 "POST admin/{name}/jobs/{job}/retry (name job scheduledTime): 202",
                 "POST admin/{name}/jobs/{job}/run (name job): 202",
+                "POST admin/{name}/jobs/{job}/run-occurrence (name job scheduledTime): 202",
                 "POST admin/{name}/resign (name): 202",
             ],
             operations.Order(StringComparer.Ordinal));

@@ -30,7 +30,14 @@ function ignoreCommand(event) {
   if (event.target.closest("button")?.form?.getAttribute("action") === "drills") event.preventDefault();
 }
 
+function occurrenceQuestion(form, button) {
+  const { time, partition } = form.elements;
+  const keys = partition?.value ? ` for the key ${partition.value}` : " for all partitions";
+  return `Run ${time.value.trim()} of ${button.value}${partition ? keys : ""}? ${button.dataset.confirm}`;
+}
+
 function questionOf(form, button) {
+  if (form.id === "occurrence") return occurrenceQuestion(form, button);
   if (button?.name !== "drill" || !["kill", "all"].includes(button.value)) return button?.dataset.confirm;
   const option = form.elements.node.selectedOptions[0];
   const target = button.value === "all" || option.value === "leader" ? "the leader" : option.text;

@@ -19,6 +19,10 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
                 return $"The leader of {Election} accepted the request to resign.";
             if (Kind == DrillKind.RunPartition)
                 return $"The request to run one partition of {Job} was accepted.";
+            if (Kind == DrillKind.RunOccurrence)
+                return $"The request to run an occurrence of {Job} was accepted.";
+            if (Kind == DrillKind.Dismiss)
+                return $"The request to dismiss an occurrence of {Job} was accepted.";
             return $"The request to {Kind.JobCommand} {Job} was accepted.";
         }
     }

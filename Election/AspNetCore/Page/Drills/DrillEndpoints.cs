@@ -148,7 +148,9 @@ internal static class DrillEndpoints
         var candidate = page.Get<PageSettings>().LocalCandidate!(submission.Election);
         var result = submission switch
         {
-            { ScheduledTime: { } time, Job: { } job } => await AdminJobCommands.RetryAsync(http, candidate, job, time),
+            { Kind.JobCommand: { } command, Job: { } job, ScheduledTime: { } time } =>
+                await AdminJobCommands.ExecuteForOccurrenceAsync(
+                    http, candidate, command, job, time, submission.PartitionKey),
             { Kind.JobCommand: { } command, Job: { } job } =>
                 await AdminJobCommands.ExecuteAsync(http, candidate, command, job, submission.PartitionKey),
             _ when submission.Kind == DrillKind.Resign => await ResignAsync(submission, page),

@@ -18,13 +18,15 @@ internal sealed record DrillKind(string Name, string Title, bool HasDuration)
     public static readonly DrillKind ResumeJob = ForJob(OperatorCommand.Resume, "Resume");
     public static readonly DrillKind CancelJob = ForJob(OperatorCommand.Cancel, "Cancel run");
     public static readonly DrillKind RetryJob = ForJob(OperatorCommand.Retry, "Retry");
+    public static readonly DrillKind RunOccurrence = ForJob(OperatorCommand.RunOccurrence, "Run occurrence");
+    public static readonly DrillKind Dismiss = ForJob(OperatorCommand.Dismiss, "Dismiss");
 
     public static readonly DrillKind RunPartition =
         new("run-partition", "Run this partition", HasDuration: false) { JobCommand = OperatorCommand.RunPartition };
 
     /// <summary>The job commands. They inject no fault, but are submitted with the failover test form.</summary>
     public static readonly IReadOnlyList<DrillKind> JobCommands =
-        [RunJob, PauseJob, ResumeJob, CancelJob, RetryJob, RunPartition];
+        [RunJob, PauseJob, ResumeJob, CancelJob, RetryJob, RunOccurrence, Dismiss, RunPartition];
 
     /// <summary>Runs every failover test in sequence and produces a scorecard of the results.</summary>
     public static readonly DrillKind RunAll = new("all", "Run all tests", HasDuration: false);

@@ -24,12 +24,15 @@ internal sealed record DrillSubmission(
     /// <summary>The field that only the form of a job's page has, so that the response leads back there.</summary>
     public const string JobPageField = "from-job";
 
+    /// <summary>The fields in which an admin enters an occurrence to run, and optionally a partition's key.</summary>
+    public const string TimeField = "time", PartitionField = "partition";
+
     /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
     public string? PartitionKey { get; init; }
 
-    /// <summary>The time to retry, as the admin API takes it, or null for another command.</summary>
+    /// <summary>The occurrence, as the admin API takes it, or null for another command.</summary>
     public string? ScheduledTime { get; init; }
 
     /// <inheritdoc cref="DrillRun.IsPolled"/>
@@ -44,7 +47,7 @@ internal sealed record DrillSubmission(
                 return null;
 
             var target = PartitionKey is null ? Job : IdOf(Job, PartitionKey);
-            return Kind.Name + target + ScheduledTime;
+            return Kind.Name + target + (ScheduledTime is null ? null : RunRequest.Hash(ScheduledTime));
         }
     }
 
@@ -83,7 +86,19 @@ internal sealed record DrillSubmission(
                 : null;
         }
 
-        if (kind == DrillKind.RetryJob)
+        if (kind == DrillKind.RunOccurrence)
+        {
+            // The command itself refuses a wrong time or key, and its message says what is wrong.
+            return snapshot.HasJob(jobName)
+                ? new(snapshot.Election, kind, null, null, nonce, jobName)
+                {
+                    ScheduledTime = form[TimeField].ToString().Trim(),
+                    PartitionKey = form[PartitionField].ToString() is { Length: > 0 } key ? key : null,
+                }
+                : null;
+        }
+
+        if (kind == DrillKind.RetryJob || kind == DrillKind.Dismiss)
         {
             return jobName?.Split('/') is [var job, var time] && snapshot.HasJob(job) &&
                 AdminJobCommands.ParseTime(time) is not null

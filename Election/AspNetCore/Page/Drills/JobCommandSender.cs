@@ -2,6 +2,7 @@ using System.Net;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Drills;
 
@@ -32,6 +33,16 @@ internal sealed class JobCommandSender(
         return firstRefusal ?? command with { State = DrillState.Refused, Note = "not sent: no worker is running" };
     }
 
+    private static string RouteOf(DrillRun command) => command switch
+    {
+        { PartitionKey: { } key, ScheduledTime: { } time } =>
+            $"{OperatorCommand.PartitionPrefix}{command.Kind.JobCommand}" +
+            $"?key={Uri.EscapeDataString(key)}&scheduledTime={Uri.EscapeDataString(time)}",
+        { PartitionKey: { } key } => $"{command.Kind.JobCommand}?key={Uri.EscapeDataString(key)}",
+        { ScheduledTime: { } time } => $"{command.Kind.JobCommand}?scheduledTime={Uri.EscapeDataString(time)}",
+        _ => command.Kind.JobCommand!,
+    };
+
     /// <summary>
     /// The leader comes first, because it can start the run immediately. Observers and standby nodes come last,
     /// because they do not run migrations.
@@ -60,13 +71,7 @@ internal sealed class JobCommandSender(
             return ($"not sent: {error}", true);
         try
         {
-            var query = command switch
-            {
-                { PartitionKey: { } key } => $"?key={Uri.EscapeDataString(key)}",
-                { ScheduledTime: { } time } => $"?scheduledTime={Uri.EscapeDataString(time)}",
-                _ => "",
-            };
-            var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{command.Kind.JobCommand}{query}";
+            var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{RouteOf(command)}";
             var status = await nodes.SendCommandAsync(
                 baseUrl, command.Election, path, node, settings.Admin.Workers!, stopping);
             return status switch
@@ -76,6 +81,12 @@ internal sealed class JobCommandSender(
                     ("rejected: nothing that can be canceled is running or waiting for a retry (409)", false),
                 HttpStatusCode.Conflict when command.Kind == DrillKind.RetryJob =>
                     ("rejected: the run is no longer unfinished, or the job is disabled (409)", false),
+                HttpStatusCode.Conflict when command.Kind == DrillKind.Dismiss =>
+                    ("rejected: the run is no longer unfinished, or is still being attempted (409)", false),
+                HttpStatusCode.BadRequest when command.Kind == DrillKind.RunOccurrence =>
+                    ("rejected: the time is not a past occurrence of the job's schedule (400)", false),
+                HttpStatusCode.NotFound when command is { PartitionKey: not null, ScheduledTime: not null } =>
+                    ("rejected: the job has no such key, or the node runs an older version (404)", true),
                 HttpStatusCode.Conflict => (
                     "rejected: the job's state does not allow this command, " +
                     "or the node cannot run the job and is not the leader (409)",

@@ -39,6 +39,9 @@ public sealed record JobLine(string Election, JobState State)
     /// <summary>Whether a pause holds the work back. That of a removed job has no effect.</summary>
     internal bool IsPaused => State.IsPaused && State.Status != LeaderJobStatus.Removed;
 
+    /// <summary>The number of unfinished runs, which for a partitioned job is the sum over its partitions.</summary>
+    internal int Unfinished { get; private init; } = State.UnfinishedRuns.Count;
+
     /// <summary>Whether the last read of the partitions has failed, so that the state may be out of date.</summary>
     internal bool IsUnreadable { get; private init; }
 
@@ -83,6 +86,7 @@ public sealed record JobLine(string Election, JobState State)
         {
             IsPartitioned = true,
             Map = work.Map,
+            Unfinished = work.Unfinished,
             IsUnreadable = work.Error is not null,
             NeedsAttention = work.NeedsAttention || state.Status == LeaderJobStatus.Failed,
             Failure = work.Failures.Select(failed => failed.Details).FirstOrDefault(details => details is not null),

@@ -23,7 +23,7 @@ internal sealed record JobSelection(List<JobLine> Visible, List<JobLine> Collaps
     public string DescribeCollapsed()
     {
         var paused = Collapsed.Count(line => line.State.IsPaused);
-        var unfinished = Collapsed.Count(line => line.State.UnfinishedRuns.Count > 0);
+        var unfinished = Collapsed.Count(line => line.Unfinished > 0);
         return $"{DisplayFormat.Count(Collapsed.Count, "more job", "more jobs")} without problems" +
             (paused > 0 ? $", {paused} paused" : "") +
             (unfinished > 0 ? $", {unfinished} with unfinished runs" : "");
@@ -33,8 +33,8 @@ internal sealed record JobSelection(List<JobLine> Visible, List<JobLine> Collaps
     {
         { NeedsAttention: true } => 0,
         { State.Status: LeaderJobStatus.Removed } => 3,
-        { State.IsPaused: true } or { State.UnfinishedRuns.Count: > 0 } => 1,
-        // Only its own page shows whether a partitioned job has unfinished runs.
+        { State.IsPaused: true } or { Unfinished: > 0 } => 1,
+        // The unfinished runs of a partitioned job may not have been counted yet.
         { IsPartitioned: true, IsService: false } => 1,
         _ => 2,
     };

@@ -25,6 +25,9 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>The state of one partition of a job, for the schedule and the next run, which the map lacks.</summary>
     internal JobState? Sample { get; init; }
 
+    /// <inheritdoc cref="UnfinishedCounter.Count"/>
+    internal int Unfinished { get; init; }
+
     /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
     public bool IsRetired => Map is { Nodes.Count: 0 };
 

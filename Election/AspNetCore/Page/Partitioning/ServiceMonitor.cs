@@ -14,6 +14,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
 
     // It also keeps an abandoned read from overlapping the next one, which the reader does not allow.
     private readonly TimedReader _reads = new(TimeSpan.FromSeconds(2));
+    private readonly UnfinishedCounter _unfinished = new(clock);
     private long _mapReadAt;
     private long _errorsReadAt;
     private long _sampleReadAt;
@@ -32,6 +33,9 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
             var map = await _reads.ReadAsync(timeout => _reader.ReadAsync(commands, timeout), stopping);
             var failures = await ReadFailuresAsync(map, stopping);
             var sample = await ReadSampleAsync(map, stopping);
+            if (sample is { HasCronSchedule: true })
+                await _unfinished.ReadNextAsync(map, stopping);
+
             Snapshot = Snapshot with
             {
                 Map = map,
@@ -39,6 +43,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                 Error = null,
                 Failures = failures,
                 Sample = sample,
+                Unfinished = sample is { HasCronSchedule: true } ? _unfinished.Count : 0,
             };
         }
         catch (Exception exception)

@@ -39,6 +39,11 @@ internal static class JobGauges
             "s",
             "Time for which a due success of the job has been missing beyond its grace period, or 0");
         meter.CreateResettingGauge(
+            "election.job.unfinished",
+            () => Observe<long>(job => job.Unfinished, counts => counts.Sum()),
+            "{occurrence}",
+            "Number of cron occurrences that are listed as unfinished, for the job or this node's partitions");
+        meter.CreateResettingGauge(
             "election.partitions.overdue",
             () => Observe<long>(job => job.OverduePartitions, counts => counts.Sum()),
             "{partition}",

@@ -75,6 +75,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             Outcomes = current is { HasUnreadableRecord: true } ? current.Outcomes : stored,
             WriteError = current?.WriteError,
             Expectation = state is null ? null : FindExpectation(job, state, reading!),
+            Unfinished = state?.UnfinishedRuns.Count ?? 0,
         };
     }
 
@@ -238,6 +239,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             WriteError = (current as ScheduledJob)?.WriteError,
             Expectation = state?.View.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
             LastSuccess = state?.LastSuccess,
+            Unfinished = state?.UnfinishedRuns.Count ?? 0,
         };
     }
 

@@ -43,7 +43,8 @@ internal static class JobRecording
         }
 
         var attempt = WithTime(draft.Describe(now), run) with { Outcome = PastRun.Interrupted };
-        return draft with { RunningRetry = new(RunIds.ParseRetry(run.Id), attempt) };
+        var running = new RunningRetry(RunIds.ParseRetry(run.Id), attempt) { IsBackfill = RunIds.IsBackfill(run.Id) };
+        return draft with { RunningRetry = running };
     }
 
     public static RecordDraft WithEnd(this RecordDraft draft, JobRun run, JobResult result)

@@ -39,6 +39,15 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
 
     /// <summary>The retries of cron occurrences, each with its occurrence in <see cref="RunRequest.At"/>.</summary>
     public RequestQueue? Retries { get; init; }
+
+    /// <summary>The requests to run a cron occurrence whether or not it is unfinished, for any lease.</summary>
+    public RequestQueue? Backfills { get; init; }
+
+    /// <summary>The requests to remove an occurrence from the unfinished ones, for any lease.</summary>
+    public RequestQueue? Dismissals { get; init; }
+
+    /// <summary>The partition's key, or null for the leader.</summary>
+    public string? Key { get; init; }
 }
 
 /// <summary>A request to run a job once.</summary>
@@ -71,6 +80,10 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRepair { get; init; }
+
+    /// <summary>Whether it is one of <see cref="Commands.Backfills"/>. Its ledger key shows that.</summary>
+    [JsonIgnore]
+    public bool IsBackfill { get; init; }
 
     /// <summary>The number of keys in a result of <see cref="Describe"/>.</summary>
     public static int CountOf(string keys) => keys.Length / Base64Url.GetEncodedLength(HashBytes);

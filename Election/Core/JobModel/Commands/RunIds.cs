@@ -9,6 +9,7 @@ namespace AspireElection.Jobs;
 internal static class RunIds
 {
     private const string RetryPrefix = "retry-";
+    private const string BackfillPrefix = "backfill-";
 
     public static string OfDueTime(DateTimeOffset time) => Invariant($"due-{time.UtcTicks}");
 
@@ -29,17 +30,23 @@ internal static class RunIds
 
     public static string OfLocalRequest(long term, int startedRuns) => Invariant($"local-{term}-{startedRuns}");
 
-    public static string OfRetry(long retry) => Invariant($"{RetryPrefix}{retry}");
+    public static string OfRetry(long id, bool isBackfill) =>
+        Invariant($"{(isBackfill ? BackfillPrefix : RetryPrefix)}{id}");
+
+    public static string OfRetry(RunRequest retry) => OfRetry(retry.Id, retry.IsBackfill);
+
+    public static bool IsBackfill(string? run) => run?.StartsWith(BackfillPrefix, StringComparison.Ordinal) == true;
 
     /// <summary>Names the report of a failure that a closed run has left, instead of the run itself.</summary>
     public static string OfReport(string? run) => $"report-{run}";
 
-    /// <summary>Returns the ID of the retry command in a run's ID, or 0 if the run was not started by one.</summary>
+    /// <summary>Returns the ID of the retry or backfill in a run's ID, or 0 if neither has started the run.</summary>
     public static long ParseRetry(string? run)
     {
-        if (run is null || !run.StartsWith(RetryPrefix, StringComparison.Ordinal))
+        var prefix = IsBackfill(run) ? BackfillPrefix : RetryPrefix;
+        if (run is null || !run.StartsWith(prefix, StringComparison.Ordinal))
             return 0;
 
-        return JobCommands.ParseId(run[RetryPrefix.Length..]) ?? 0;
+        return JobCommands.ParseId(run[prefix.Length..]) ?? 0;
     }
 }

@@ -57,6 +57,9 @@ internal sealed record LeaseFacts
     public Expectation? Expectation { get; init; }
 
     public DateTimeOffset? LastSuccess { get; init; }
+
+    /// <summary>The number of <see cref="JobState.UnfinishedRuns"/>. They are never a problem of health.</summary>
+    public int Unfinished { get; init; }
 }
 
 /// <summary>For how long something has not happened.</summary>

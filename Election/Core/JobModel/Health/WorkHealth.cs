@@ -43,6 +43,7 @@ internal static class WorkHealth
             LastSuccess = work.Leases.Min(lease => lease.LastSuccess),
             Overdue = isJob && !work.IsStateUnknown ? overdue : null,
             OverduePartitions = isJob && work.Placement is not null ? late.Count : null,
+            Unfinished = isJob && !work.IsStateUnknown ? work.Leases.Sum(lease => lease.Unfinished) : null,
             OwnKeys = OwnKeysOf(work.Leases),
             OwnKeysWithProblem = OwnKeysOf([.. failed, .. blocked, .. unrecorded, .. late]),
         };

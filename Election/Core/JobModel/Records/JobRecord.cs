@@ -21,6 +21,9 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// <summary>Earlier releases leave this key alone, whereas they would drop or misread a field of another.</summary>
     public const string KeyRequestSuffix = "/key-request";
 
+    /// <inheritdoc cref="KeyRequestSuffix"/>
+    public const string BackfillSuffix = "/backfill", DismissalSuffix = "/dismissal";
+
     public static JobRecord None { get; } = new(null, [], []);
 
     /// <summary>Whether the ledger has a state that cannot be parsed, so that it is unknown what is due.</summary>
@@ -30,6 +33,12 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     /// <summary>The last request for this partition alone that has started, or 0.</summary>
     public long KeyRequest { get; init; }
+
+    /// <inheritdoc cref="RetryQueue.ServedBackfill"/>
+    public long ServedBackfill { get; init; }
+
+    /// <inheritdoc cref="JobPlan.ServedDismissal"/>
+    public long ServedDismissal { get; init; }
 
     /// <summary>The unfinished occurrences, including the changes that their key lacks.</summary>
     public UnfinishedList Unfinished { get; init; } = UnfinishedList.None;
@@ -48,9 +57,16 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// <inheritdoc cref="RetryQueue.Served"/>
     public long ServedRetry => Math.Max(State?.Plan?.ServedRetry ?? 0, StoredUnfinished.ServedRetry);
 
-    /// <summary>The retry that has started, unless another key shows that it is served.</summary>
-    public RunningRetry? RunningRetry =>
-        State?.Plan?.RunningRetry is { } retry && retry.Id > ServedRetry ? retry : null;
+    /// <summary>
+    /// The backfill or retry that has started. The key that shows a retry as served also has its outcome, whereas that
+    /// of a backfill does not.
+    /// </summary>
+    public RunningRetry? RunningRetry => State?.Plan switch
+    {
+        { RunningBackfill: { } backfill } => backfill,
+        { RunningRetry: { } retry } when retry.Id > ServedRetry => retry,
+        _ => null,
+    };
 
     /// <summary>Takes the job's name from its ledger key, because the stored state could claim another.</summary>
     public JobState? ForDisplay(string job)

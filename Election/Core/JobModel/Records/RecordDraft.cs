@@ -62,12 +62,15 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
     /// <summary>Returns the state with the plan, as it is stored.</summary>
     public JobState Compose()
     {
+        var plan = RunningRetry is { IsBackfill: true }
+            ? Plan with { RunningRetry = null, RunningBackfill = RunningRetry }
+            : Plan with { RunningRetry = RunningRetry, RunningBackfill = null };
         var state = State with
         {
             Schedule = Plan.Schedule ?? State.Schedule,
             NextRun = Plan.NextRun ?? Plan.HeldUntil,
             RunRequest = Plan.StartedRequest,
-            Plan = Plan with { RunningRetry = RunningRetry, UnfinishedChanges = FindUnacknowledgedChanges() },
+            Plan = plan with { UnfinishedChanges = FindUnacknowledgedChanges() },
         };
         if (state.Schedule == JobState.ServiceSchedule)
             return state with { Interrupted = Plan.Crashes };
@@ -104,6 +107,12 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
 
         if (Plan.Control != JobControlRecord.None)
             yield return new(JobControlRecord.KeySuffix, Plan.Control.ToJson());
+
+        if (Plan.ServedBackfill > 0)
+            yield return new(JobRecord.BackfillSuffix, FormattableString.Invariant($"{Plan.ServedBackfill}"));
+
+        if (Plan.ServedDismissal > 0)
+            yield return new(JobRecord.DismissalSuffix, FormattableString.Invariant($"{Plan.ServedDismissal}"));
 
         // The copy waits for the end of the run, so that a crash cannot leave it without a state that repeats the run.
         if (Plan.KeyRequest > 0 && State.Status != LeaderJobStatus.Running)

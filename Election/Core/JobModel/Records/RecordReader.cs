@@ -32,10 +32,13 @@ internal static class RecordReader
             CanceledVersions = CanceledVersion.Read(state, entries.GetValueOrDefault(key + CanceledVersion.KeySuffix)),
             ErrorSites = ErrorSite.FromJson(entries.GetValueOrDefault(key + ErrorSite.KeySuffix)),
             Control = JobControlRecord.From(entries, job),
-            KeyRequest = Math.Max(
-                state?.Plan?.KeyRequest ?? 0,
-                JobCommands.ParseId(entries.GetValueOrDefault(key + JobRecord.KeyRequestSuffix)) ?? 0),
+            KeyRequest = ReadId(state?.Plan?.KeyRequest, JobRecord.KeyRequestSuffix),
+            ServedBackfill = ReadId(state?.Plan?.ServedBackfill, JobRecord.BackfillSuffix),
+            ServedDismissal = ReadId(state?.Plan?.ServedDismissal, JobRecord.DismissalSuffix),
         };
+
+        long ReadId(long? planned, string suffixOfCopy) =>
+            Math.Max(planned ?? 0, JobCommands.ParseId(entries.GetValueOrDefault(key + suffixOfCopy)) ?? 0);
     }
 
     /// <summary>Closes a run that the previous term left open, and converts the record for the rules.</summary>
@@ -62,7 +65,7 @@ internal static class RecordReader
         if (hidden is not null)
             plan = WithoutFailures(plan);
 
-        if (plan.RunningRetry is { } retry && !HasResult(stored, retry))
+        if (plan.RunningRetry is { } retry && FindResult(stored, retry) is null)
             record = record.WithAttempt(retry.Attempt);
 
         var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions)
@@ -151,9 +154,10 @@ internal static class RecordReader
     private static SavedPlan WithoutFailures(SavedPlan plan) =>
         plan with { Current = null, DueSince = null, RepeatAt = null, Backoff = default, FailedRuns = 0 };
 
-    private static bool HasResult(JobRecord record, RunningRetry retry) => record.Runs.Any(run =>
-        (run.ScheduledTime, run.Attempts, run.Term) ==
-        (retry.Attempt.ScheduledTime, retry.Attempt.Attempts, retry.Attempt.Term));
+    /// <summary>Only their starts distinguish two backfills of one occurrence.</summary>
+    private static PastRun? FindResult(JobRecord record, RunningRetry retry) => record.Runs.LastOrDefault(run =>
+        (run.ScheduledTime, run.Attempts, run.Term, run.Started) ==
+        (retry.Attempt.ScheduledTime, retry.Attempt.Attempts, retry.Attempt.Term, retry.Attempt.Started));
 
     /// <summary>Collects the plan from the job's keys.</summary>
     /// <param name="repaired">The record with the unfinished occurrences that the rules continue from.</param>
@@ -161,12 +165,19 @@ internal static class RecordReader
     private static SavedPlan ToPlan(JobRecord repaired, JobRecord stored)
     {
         var plan = stored.State is null ? new() : ToPlan(stored, stored.State);
+        var running = stored.RunningRetry;
+        var hasSucceeded = running is { IsBackfill: true }
+            ? FindResult(stored, running) is { HasSucceeded: true }
+            : IsRetried(running?.Attempt.ScheduledTime);
+        var succeededBackfill = hasSucceeded && running is { IsBackfill: true } ? running.Id : 0;
         return plan with
         {
             Control = stored.Control,
             KeyRequest = stored.KeyRequest,
             ServedRetry = stored.ServedRetry,
-            RunningRetry = IsRetried(stored.RunningRetry?.Attempt.ScheduledTime) ? null : stored.RunningRetry,
+            ServedBackfill = Math.Max(stored.ServedBackfill, succeededBackfill),
+            ServedDismissal = stored.ServedDismissal,
+            RunningRetry = hasSucceeded ? null : running,
             Current = IsRetried(plan.Current?.Time) ? null : plan.Current,
             UnfinishedRuns = repaired.Unfinished.ListTimes(),
             CanceledVersions = stored.CanceledVersions,

@@ -55,12 +55,24 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ServedRetry { get; init => field = value < JobCommands.MaxOrder ? value : 0; }
 
+    /// <inheritdoc cref="RetryQueue.ServedBackfill"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ServedBackfill { get; init => field = value < JobCommands.MaxOrder ? value : 0; }
+
+    /// <inheritdoc cref="JobPlan.ServedDismissal"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ServedDismissal { get; init => field = value < JobCommands.MaxOrder ? value : 0; }
+
     /// <inheritdoc cref="RetryQueue.Crashes"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int RetryCrashes { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunningRetry? RunningRetry { get; init; }
+
+    /// <summary>An earlier release would take its ID for that of a retry, and skip the retries before it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunningRetry? RunningBackfill { get; init => field = value?.Sanitize(); }
 
     /// <summary>The changes of the <see cref="UnfinishedList"/> that the store has not acknowledged.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

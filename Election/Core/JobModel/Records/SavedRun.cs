@@ -30,6 +30,12 @@ internal sealed record SavedRun(string Id, DateTimeOffset Time)
 /// <param name="Attempt">The entry for the history if the node fails during the attempt.</param>
 internal sealed record RunningRetry(long Id, PastRun Attempt)
 {
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsBackfill { get; init; }
+
+    [JsonIgnore]
+    public string RunId => RunIds.OfRetry(Id, IsBackfill);
+
     /// <summary>Returns null if the stored value is damaged.</summary>
     public RunningRetry? Sanitize()
     {

@@ -20,6 +20,9 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>The latest cron occurrences that were closed without a success, oldest first.</summary>
     public IReadOnlyList<UnfinishedRun> Unfinished { get; init; } = [];
 
+    /// <summary>The ID of the last dismissal that has been applied to <see cref="Unfinished"/>.</summary>
+    public long ServedDismissal { get; init; }
+
     /// <summary>The versions of a run-once job that wait for a request. Null if none has ever been canceled.</summary>
     public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }
 
@@ -44,9 +47,10 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>Whether anything starts without a further command.</summary>
     public bool HasWork => Scheduled is not null || Current is { IsWaiting: true } || Requests.IsPending;
 
-    /// <summary>Whether a run was closed or skipped since a plan was saved, as opposed to only coming due.</summary>
+    /// <summary>Whether a run was closed, skipped or dismissed since a plan was saved. Coming due is no move.</summary>
     public bool HasMovedSince(SavedPlan saved) =>
-        Closed.Count > 0 || (saved.Scheduled is { } position && position != Scheduled?.Wall);
+        Closed.Count > 0 || ServedDismissal != saved.ServedDismissal ||
+        (saved.Scheduled is { } position && position != Scheduled?.Wall);
 }
 
 internal enum RunReason
@@ -57,7 +61,7 @@ internal enum RunReason
     Repeat,
     Request,
 
-    /// <summary>An operator retries an unfinished occurrence.</summary>
+    /// <summary>An operator retries or backfills an occurrence.</summary>
     Retry,
 }
 

@@ -126,9 +126,8 @@ internal static partial class JobRules
     /// <summary>Serves the waiting retries up to the first one that has something to run.</summary>
     private static JobPlan SelectRetry(JobPlan plan, Commands commands, Moment now)
     {
-        var waiting = commands.Retries?.Requests.Where(retry => retry.Id > plan.Retries.Served).ToList() ?? [];
-        plan = plan with { Retries = plan.Retries with { Waiting = waiting } };
-        foreach (var retry in waiting)
+        plan = plan with { Retries = plan.Retries.Receive(commands) };
+        foreach (var retry in plan.Retries.Waiting)
         {
             if (FindRetriedRun(plan, retry, now) is { } run)
             {
@@ -136,10 +135,16 @@ internal static partial class JobRules
                 if (!isCanceled)
                     break;
 
-                plan = Close(plan, run with { Cause = RunCause.Retry, Version = null }, RunState.Canceled);
+                plan = retry.IsBackfill
+                    ? CloseBackfill(plan, retry, RunState.Canceled)
+                    : Close(plan, run with { Cause = RunCause.Retry, Version = null }, RunState.Canceled);
+            }
+            else if (retry.IsBackfill)
+            {
+                plan = CloseBackfill(plan, retry, RunState.Missed);
             }
 
-            plan = plan with { Retries = plan.Retries.ServeThrough(retry.Id) };
+            plan = plan with { Retries = plan.Retries.ServeThrough(RunIds.OfRetry(retry)) };
         }
 
         return plan;
@@ -162,6 +167,6 @@ internal static partial class JobRules
         if (wasInterrupted && !keepsCrashing)
             return plan;
 
-        return plan with { Retries = plan.Retries.ServeThrough(RunIds.ParseRetry(plan.Current?.Id)) };
+        return plan with { Retries = plan.Retries.ServeThrough(plan.Current?.Id) };
     }
 }

@@ -31,6 +31,9 @@ internal static partial class JobRules
     {
         // An occurrence may have come due since the decision.
         plan = Replace(plan, now) with { BusySince = now.Wall };
+        if (reason == RunReason.Retry && plan.Retries.Waiting[0] is { IsBackfill: true } backfill)
+            plan = PassBackfilled(plan, backfill, now);
+
         if (reason == RunReason.Retry && FindRetriedRun(plan, plan.Retries.Waiting[0], now) is { } retried)
         {
             var isEarlierOccurrence = retried.Cause == RunCause.Retry;
@@ -69,6 +72,10 @@ internal static partial class JobRules
         if (plan.Retries.Running is not null)
             return EndRetry(plan, result.Outcome, repeatsInterruption);
 
+        // A success leaves no current run that would show which backfill it has served.
+        if (result.Outcome != RunOutcome.Stopped && RunIds.IsBackfill(plan.Current?.Id))
+            plan = plan with { Retries = plan.Retries.ServeThrough(plan.Current?.Id) };
+
         plan = result.Outcome switch
         {
             RunOutcome.Failed => Fail(plan, result, policy, now),
@@ -90,6 +97,7 @@ internal static partial class JobRules
 
         plan = Replace(plan, now);
         plan = EnforceStartWindow(plan, now);
+        plan = Dismiss(plan, commands);
         plan = SelectRetry(plan, commands, now);
         return MarkServed(plan);
     }
@@ -163,7 +171,7 @@ internal static partial class JobRules
         var retries = plan.Retries with { Running = null };
         var staysInQueue = outcome == RunOutcome.Stopped && repeatsInterruption;
         if (!staysInQueue)
-            retries = retries.ServeThrough(RunIds.ParseRetry(run.Id));
+            retries = retries.ServeThrough(run.Id);
 
         var state = outcome switch
         {

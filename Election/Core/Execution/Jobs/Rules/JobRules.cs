@@ -94,23 +94,24 @@ internal static partial class JobRules
     }
 
     /// <summary>
-    /// Rule 5, retry: it runs only an unfinished occurrence. The latest one continues as the current run, and an
-    /// earlier one runs apart from it, so that its outcome changes only its own entry.
+    /// Rule 5, retry: it runs only an unfinished occurrence, and a backfill runs any. The current run continues, and
+    /// another occurrence runs apart from it, so that its outcome changes only its own entry.
     /// </summary>
     private static JobRun? FindRetriedRun(JobPlan plan, RunRequest retry, Moment now)
     {
         if (plan.Control.IsDisabled || !plan.Schedule.IsCron)
             return null;
 
-        var id = RunIds.OfRetry(retry.Id);
+        var id = RunIds.OfRetry(retry);
         var isReplaced = plan.Current is not { IsOpen: true } && HasDueOccurrence(plan, now);
         var retriesCurrentRun = plan.Current is { Cause: RunCause.Schedule } current && current.Time == retry.At;
         if (retriesCurrentRun && !isReplaced)
             return plan.Current! with { Id = id, WasRequested = true };
 
-        return plan.Unfinished.FirstOrDefault(run => run.Time == retry.At) is { } listed
-            ? new JobRun(id, listed.Time, RunCause.Retry) { Attempts = listed.Attempts }
-            : null;
+        if (plan.Unfinished.FirstOrDefault(run => run.Time == retry.At) is { } listed)
+            return new JobRun(id, listed.Time, RunCause.Retry) { Attempts = listed.Attempts };
+
+        return retry.IsBackfill ? new JobRun(id, retry.At!.Value, RunCause.Retry) : null;
     }
 
     /// <summary>

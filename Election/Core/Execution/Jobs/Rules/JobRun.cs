@@ -48,7 +48,7 @@ internal enum RunCause
     /// <summary>An extra run for the time of its request.</summary>
     Request,
 
-    /// <summary>An operator's retry of an occurrence that is no longer the latest.</summary>
+    /// <summary>An operator's retry or backfill of an occurrence that is not the current run.</summary>
     Retry,
 }
 

@@ -27,6 +27,12 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <summary>Whether a request waits that has neither started nor been canceled.</summary>
     public bool HasWaitingRequest => WaitingRequest is { } request && Commands.Cancel?.Covers(request) != true;
 
+    public IEnumerable<RunRequest> WaitingBackfills =>
+        Commands.Backfills?.ListAfter(Record.ServedBackfill, Commands.Key) ?? [];
+
+    public IEnumerable<RunRequest> WaitingDismissals =>
+        Commands.Dismissals?.ListAfter(Record.ServedDismissal, Commands.Key) ?? [];
+
     private SavedPlan Plan { get; } = Record.State?.Plan ?? new SavedPlan();
 
     /// <summary>The latest run as the rules would load it, unless it is done.</summary>
@@ -89,7 +95,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
         // A retry that seems to have nothing to run may still find something.
         var retries = jobs.Take(1).SelectMany(job => job.Commands.Retries?.Requests ?? []);
         if (open.Count > 0)
-            return [.. open.Union(retries.Select(retry => RunIds.OfRetry(retry.Id)))];
+            return [.. open.Union(retries.Select(RunIds.OfRetry))];
 
         var failed = jobs.Where(job => job.HasFailure);
         return [.. failed.Select(job => RunIds.OfReport(job.Current?.Id)).Distinct()];
@@ -101,7 +107,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <param name="now">The current time.</param>
     public bool CanRetry(JobSchedule? schedule, DateTimeOffset time, DateTimeOffset now)
     {
-        if (UnfinishedReader.ForDisplay(Record).Any(run => run.ScheduledTime == time))
+        if (Lists(time))
             return true;
 
         if (Current is { Cause: RunCause.Schedule } current && current.Time == time)
@@ -117,6 +123,12 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
 
         return schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now);
     }
+
+    /// <summary>Whether an occurrence is among <see cref="JobState.UnfinishedRuns"/>.</summary>
+    public bool Lists(DateTimeOffset time) => UnfinishedReader.ForDisplay(Record).Any(run => run.ScheduledTime == time);
+
+    /// <summary>Whether an occurrence is running, or starts again without a command.</summary>
+    public bool IsAttempting(DateTimeOffset time) => IsCurrentOpen && Current!.Time == time;
 
     /// <summary>Returns the cron occurrence that a run request would serve, or null if it would add a run.</summary>
     public DateTimeOffset? FindUnfinishedOccurrence(DateTimeOffset now)
@@ -161,7 +173,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
             yield return Current!.Id;
 
         if (Record.RunningRetry is { } running)
-            yield return RunIds.OfRetry(running.Id);
+            yield return running.RunId;
 
         if (Plan.Scheduled is { } due && IsDue(due, now))
         {
@@ -178,7 +190,10 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
             yield return RunIds.OfKeyRequest(own.Id);
 
         foreach (var retry in Commands.Retries?.Requests.Where(retry => Awaits(retry, now)) ?? [])
-            yield return RunIds.OfRetry(retry.Id);
+            yield return RunIds.OfRetry(retry);
+
+        foreach (var backfill in WaitingBackfills)
+            yield return RunIds.OfRetry(backfill);
     }
 
     /// <summary>Returns the version of a run-once job that will run, and for which no run is recorded yet.</summary>

@@ -14,6 +14,8 @@ internal static class PlanConverter
         StartedRequest = plan.Requests.Started,
         KeyRequest = plan.Requests.StartedForKey,
         ServedRetry = plan.Retries.Served,
+        ServedBackfill = plan.Retries.ServedBackfill,
+        ServedDismissal = plan.ServedDismissal,
         RetryCrashes = plan.Retries.Crashes,
         Backoff = plan.Failures.Backoff,
         FailedRuns = plan.Failures.FailedRuns,
@@ -43,6 +45,7 @@ internal static class PlanConverter
             Retries = new()
             {
                 Served = saved.ServedRetry,
+                ServedBackfill = saved.ServedBackfill,
                 Running = saved.RunningRetry is { } retry ? Load(retry) : null,
                 Crashes = saved.RetryCrashes,
             },
@@ -56,6 +59,7 @@ internal static class PlanConverter
                 FirstAttemptUntil = saved.FirstAttemptUntil,
             },
             Unfinished = saved.UnfinishedRuns,
+            ServedDismissal = saved.ServedDismissal,
             CanceledVersions = saved.CanceledVersions,
             LastRun = past.LastRun,
             LastScheduledTime = past.LastScheduledTime,
@@ -82,7 +86,7 @@ internal static class PlanConverter
     };
 
     private static JobRun Load(RunningRetry retry) =>
-        new(RunIds.OfRetry(retry.Id), retry.Attempt.ScheduledTime!.Value, RunCause.Retry)
+        new(retry.RunId, retry.Attempt.ScheduledTime!.Value, RunCause.Retry)
         {
             State = RunState.Running,
             Attempts = retry.Attempt.Attempts,

@@ -1,8 +1,8 @@
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// An operator's retries of cron occurrences. The stored commands are the queue, and each job or partition records
-/// only how far it has come.
+/// An operator's retries and backfills of cron occurrences. The stored commands are the queue, and each job or
+/// partition records only how far it has come. It does so for each kind, because earlier releases serve only retries.
 /// </summary>
 internal sealed record RetryQueue
 {
@@ -11,7 +11,10 @@ internal sealed record RetryQueue
     /// <summary>The ID of the last retry that needs no further attempt.</summary>
     public long Served { get; init; }
 
-    /// <summary>The later retries, in the order of their IDs.</summary>
+    /// <summary>The ID of the last backfill that needs no further attempt.</summary>
+    public long ServedBackfill { get; init; }
+
+    /// <summary>The later retries and backfills, in the order of their IDs.</summary>
     public IReadOnlyList<RunRequest> Waiting { get; init; } = [];
 
     /// <summary>The retry of an earlier occurrence whose attempt is executing, or null.</summary>
@@ -20,10 +23,24 @@ internal sealed record RetryQueue
     /// <summary>The number of nodes that have failed during the first waiting retry.</summary>
     public int Crashes { get; init; }
 
-    public RetryQueue ServeThrough(long id) => id <= Served ? this : this with
+    public RetryQueue Receive(Commands commands)
     {
-        Served = id,
-        Waiting = [.. Waiting.Where(retry => retry.Id > id)],
-        Crashes = 0,
-    };
+        var retries = commands.Retries?.Requests.Where(IsUnserved) ?? [];
+        var backfills = commands.Backfills?.ListAfter(ServedBackfill, commands.Key) ?? [];
+        return this with { Waiting = [.. retries.Concat(backfills).OrderBy(request => request.Id)] };
+    }
+
+    /// <summary>Serves the command that has started a run, if any, and the earlier ones of its kind.</summary>
+    public RetryQueue ServeThrough(string? run)
+    {
+        var id = RunIds.ParseRetry(run);
+        var isBackfill = RunIds.IsBackfill(run);
+        if (id <= (isBackfill ? ServedBackfill : Served))
+            return this;
+
+        var served = isBackfill ? this with { ServedBackfill = id } : this with { Served = id };
+        return served with { Waiting = [.. Waiting.Where(served.IsUnserved)], Crashes = 0 };
+    }
+
+    private bool IsUnserved(RunRequest request) => request.Id > (request.IsBackfill ? ServedBackfill : Served);
 }
