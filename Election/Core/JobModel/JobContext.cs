@@ -24,6 +24,7 @@ public sealed class JobContext
         Leadership = leadership;
         Ledger = ledger;
         _report = report ?? (static _ => Task.CompletedTask);
+        State = new AttemptState(leadership.Resigning, leadership.Lost);
     }
 
     /// <summary>Gets the job's name. In a context that a test creates, the default is empty.</summary>
@@ -35,10 +36,19 @@ public sealed class JobContext
     /// that serves an unfinished occurrence keeps its time, until the next occurrence replaces it.
     /// </summary>
     /// <remarks>
-    /// For other runs, it is when they became due or were requested, so a unique key does not deduplicate them. In a
-    /// context that a test creates, the default is <see cref="DateTimeOffset.UnixEpoch"/>.
+    /// For other runs, it is when they became due or were requested, so it does not identify their work; see
+    /// <see cref="Occurrence"/>. In a context that a test creates, the default is
+    /// <see cref="DateTimeOffset.UnixEpoch"/>.
     /// </remarks>
     public DateTimeOffset ScheduledTime { get; init; } = DateTimeOffset.UnixEpoch;
+
+    /// <summary>
+    /// Gets the occurrence for which <c>CommitOnceAsync</c> commits. It is the <see cref="ScheduledTime"/>, except that
+    /// an extra run of a cron job has the latest occurrence before its request.
+    /// </summary>
+    public DateTimeOffset Occurrence => State is { IsExtraRun: true, Schedule: { IsCron: true } schedule }
+        ? schedule.LatestOccurrence(ScheduledTime)
+        : ScheduledTime;
 
     /// <summary>Gets the number of this start for its <see cref="ScheduledTime"/>, counted from 1.</summary>
     public int Attempt { get; init; } = 1;
@@ -64,6 +74,8 @@ public sealed class JobContext
     /// <summary>Gets the partition that this run is for, or null if the job is not partitioned.</summary>
     public PartitionContext? Partition { get; init; }
 
+    internal AttemptState State { get; init; }
+
     /// <summary>
     /// Reports the job's progress for display. Progress is written to the store at most once per second.
     /// </summary>
@@ -81,6 +93,7 @@ public sealed class JobContext
         Name = Name,
         ScheduledTime = ScheduledTime,
         Attempt = Attempt,
+        State = State,
     };
 
     private sealed class NoServices : IServiceProvider

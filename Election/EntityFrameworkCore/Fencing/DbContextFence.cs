@@ -20,7 +20,7 @@ namespace AspireElection.Fencing;
 /// from <c>UseTransaction</c> that is not yet fenced. Some statements that guard a transaction block the thread for a
 /// round trip, also in <c>CommitAsync</c>.
 /// </remarks>
-public static class DbContextFence
+public static partial class DbContextFence
 {
     /// <summary>
     /// Saves the context's changes unless a newer term has written to its database. It fences the current or ambient

@@ -6,8 +6,9 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace AspireElection.Fencing;
 
 /// <summary>Commits work at most once, in a new fenced transaction under the context's execution strategy.</summary>
+/// <remarks>A <see cref="OnceCommit"/> has a record that identifies its commit, so it needs no commit log.</remarks>
 internal sealed class FencedExecution<TResult>(
-    DbContext context, Term term, SqlFenceOptions options, IFencedWork<TResult> work)
+    DbContext context, Term term, SqlFenceOptions options, IFencedWork<TResult> work, OnceCommit? once = null)
 {
     private readonly string _id = CommitLog.CreateId();
     private bool _mayRetry;
@@ -38,7 +39,8 @@ internal sealed class FencedExecution<TResult>(
         await context.Database.OpenConnectionAsync(cancellationToken);
         try
         {
-            await fence.EnsureCreatedAsync(cancellationToken);
+            await (once?.PrepareAsync(connection, fence, cancellationToken) ??
+                fence.EnsureCreatedAsync(cancellationToken));
             await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
             return await AttemptAsync(fence, transaction, cancellationToken);
         }
@@ -71,7 +73,10 @@ internal sealed class FencedExecution<TResult>(
             throw;
         }
 
-        var log = _mayRetry ? await ReadLogAsync(inner, cancellationToken) : null;
+        if (once is not null && !await once.TryRecordAsync(inner, cancellationToken))
+            return true;
+
+        var log = _mayRetry && once is null ? await ReadLogAsync(inner, cancellationToken) : null;
         if (HasCommitted(log))
             return true;
         _countBeforeCommit = null;

@@ -5,7 +5,7 @@ using System.Globalization;
 namespace AspireElection.Stores.Sql;
 
 /// <summary>The statements and error codes of one kind of database. Parameters are numbered from <c>@p0</c>.</summary>
-internal abstract class Dialect
+internal abstract partial class Dialect
 {
     /// <summary>The exclusive upper limit of the number that <see cref="MarkTransaction"/> takes.</summary>
     public const long MaxMark = 9_000_000_000;

@@ -37,6 +37,8 @@ internal sealed class MySqlDialect : Dialect
 
     protected override string ConnectionType => "MySqlConnection";
 
+    protected override string ReadCurrent => " FOR UPDATE";
+
     /// <summary>MySqlConnector enlists with XA by default, and the server then refuses the later statements.</summary>
     public override bool RefusesAfterAmbientEnd(DbConnection connection)
     {
@@ -114,6 +116,11 @@ internal sealed class MySqlDialect : Dialect
         $"UPDATE {table} SET token = @p1, node_id = @p2, incarnation = @p3, writes = writes + 1 " +
         $"WHERE election = @p0 AND ({FenceCondition})";
 
+    public override string CreateCommitTable(TableName table) =>
+        $"CREATE TABLE IF NOT EXISTS {table} (" +
+        DefineCommitColumns("varchar(32) NOT NULL", "mediumtext CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL") +
+        $") {Storage}";
+
     public override string LimitIdleTime(TimeSpan limit) =>
         string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = {Math.Ceiling(limit.TotalSeconds)}");
 
@@ -145,6 +152,9 @@ internal sealed class MySqlDialect : Dialect
         1205 or 3572 => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };
+
+    protected override string InsertCommit(TableName table, string values, string hasKey) =>
+        $"INSERT INTO {table} ({CommitColumns}) VALUES ({values}) ON DUPLICATE KEY UPDATE ticks = ticks";
 
     protected override string Content(string encoded) => $"FROM_BASE64({encoded})";
 

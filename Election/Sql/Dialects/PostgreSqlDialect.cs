@@ -47,6 +47,10 @@ internal sealed class PostgreSqlDialect : Dialect
         "fence",
         "election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL");
 
+    /// <summary>It shares the fence's lock, because both statements may create the schema.</summary>
+    public override string CreateCommitTable(TableName table) =>
+        CreateTable(table, "fence", DefineCommitColumns("text NOT NULL", "text NOT NULL"));
+
     /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
     public override string CheckTransaction(TableName table) => "SAVEPOINT election_fence";
 

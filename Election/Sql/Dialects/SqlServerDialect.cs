@@ -73,6 +73,9 @@ internal sealed class SqlServerDialect : Dialect
 
     public override string AdvanceFence(TableName table) => base.AdvanceFence(table) + SelectCount;
 
+    public override string CreateCommitTable(TableName table) =>
+        CreateTable(table, DefineCommitColumns($"nvarchar(32) {Binary}", $"nvarchar(max) {Binary}"));
+
     /// <summary>The count is the last result, because a trigger can return results too.</summary>
     public override async Task<int> CountWrittenAsync(DbCommand write, CancellationToken cancellationToken)
     {
@@ -120,6 +123,13 @@ internal sealed class SqlServerDialect : Dialect
         1222 => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };
+
+    /// <summary>The fence excludes a concurrent insert, and a range lock would block other tenants.</summary>
+    protected override string InsertCommit(TableName table, string values, string hasKey) =>
+        $"INSERT INTO {table} ({CommitColumns}) SELECT {values} " +
+        $"WHERE NOT EXISTS (SELECT 1 FROM {table} WHERE {hasKey})";
+
+    protected override string Limit(int count) => $"OFFSET 0 ROWS FETCH NEXT {count} ROWS ONLY";
 
     protected override string Quote(string name) => $"[{name}]";
 

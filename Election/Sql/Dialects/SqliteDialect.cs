@@ -27,6 +27,9 @@ internal sealed class SqliteDialect : Dialect
         $"CREATE TABLE IF NOT EXISTS {table} (election TEXT NOT NULL PRIMARY KEY, token INTEGER NOT NULL, " +
         "node_id TEXT NOT NULL, incarnation TEXT NOT NULL)";
 
+    public override string CreateCommitTable(TableName table) =>
+        $"CREATE TABLE IF NOT EXISTS {table} ({DefineCommitColumns("TEXT NOT NULL", "TEXT NOT NULL")})";
+
     /// <summary>A pooled connection would keep using a file that has been deleted or replaced.</summary>
     public override async Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
     {

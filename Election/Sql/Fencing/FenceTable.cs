@@ -28,6 +28,10 @@ internal sealed class FenceTable
         _idleTimeout = options.IdleTimeout;
     }
 
+    public Dialect Dialect => _dialect;
+
+    public TableName Name => _table;
+
     /// <inheritdoc cref="Dialect.RefusesAfterAmbientEnd"/>
     public bool CanFenceAmbientTransaction => _dialect.RefusesAfterAmbientEnd(_connection);
 

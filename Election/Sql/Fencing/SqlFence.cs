@@ -3,12 +3,15 @@ using AspireElection.Timing;
 
 namespace AspireElection.Fencing;
 
-/// <summary>Fences a transaction that the application manages, whichever store the election uses.</summary>
+/// <summary>
+/// Fences a transaction that the application manages, or commits a job's writes once, whichever store the election
+/// uses.
+/// </summary>
 /// <remarks>
 /// On MySQL, MariaDB and SQL Server, the transaction must come from <see cref="SqlFencedTransaction"/> or be fenced
 /// through EF Core. After a deadlock, those servers would commit the later statements of any other without a fence.
 /// </remarks>
-public static class SqlFence
+public static partial class SqlFence
 {
     /// <summary>PostgreSQL refuses the statements of such a transaction only until it is rolled back.</summary>
     private const string AlreadyAborted = "25P02";

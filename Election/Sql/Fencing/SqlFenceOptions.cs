@@ -5,6 +5,8 @@ namespace AspireElection.Fencing;
 /// <summary>Options of a fenced SQL transaction. All writers of an election must use the same table.</summary>
 public sealed class SqlFenceOptions
 {
+    internal const string DefaultTable = "election_fence";
+
     /// <summary>
     /// The schema of the fence table: up to 63 characters from <c>A-Z a-z 0-9 _ -</c>. On SQL Server and PostgreSQL it
     /// is created if it is missing, on MySQL it names an existing database, and SQLite ignores it. The default is null,
@@ -16,7 +18,7 @@ public sealed class SqlFenceOptions
     /// The name of the fence table, which is created if it is missing: up to 63 characters from
     /// <c>A-Z a-z 0-9 _ -</c>. The default is <c>election_fence</c>.
     /// </summary>
-    public string Table { get; set; } = "election_fence";
+    public string Table { get; set; } = DefaultTable;
 
     /// <summary>
     /// How long the transaction may be idle before the server ends it, so that a frozen leader does not block its

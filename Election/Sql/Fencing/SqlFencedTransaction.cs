@@ -17,14 +17,16 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
 {
     private readonly FenceTable _fence;
     private readonly bool _closesConnection;
+    private readonly OnceCommit? _once;
     private DbTransaction? _transaction;
     private TransactionGuard? _guard;
     private bool _disposesConnection;
     private bool _hasEnded;
 
-    private SqlFencedTransaction(DbConnection connection, SqlFenceOptions options)
+    private SqlFencedTransaction(DbConnection connection, SqlFenceOptions options, OnceCommit? once)
     {
         Connection = connection;
+        _once = once;
         _fence = new FenceTable(connection, options);
         _closesConnection = connection.State == ConnectionState.Closed;
     }
@@ -106,17 +108,7 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(connection);
         ArgumentNullException.ThrowIfNull(term);
         ArgumentNullException.ThrowIfNull(options);
-        var fenced = new SqlFencedTransaction(connection, options);
-        try
-        {
-            await fenced.StartAsync(term, cancellationToken);
-            return fenced;
-        }
-        catch
-        {
-            await fenced.DisposeAsync();
-            throw;
-        }
+        return await BeginAsync(connection, term, options, once: null, cancellationToken);
     }
 
     /// <summary>Creates a command that runs inside the transaction.</summary>
@@ -136,16 +128,19 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="DbException">The commit failed, or the server has ended the idle transaction.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The server has ended the transaction, for example after a deadlock.
+    /// The server has ended the transaction, for example after a deadlock, or it belongs to <c>CommitOnceAsync</c>.
     /// </exception>
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
-        if (_hasEnded)
-            throw TransactionGuard.CreateEndedException();
-        await _guard!.ThrowIfEndedAsync(cancellationToken);
-        await Transaction.CommitAsync(cancellationToken);
-        await EndAsync();
+        if (_once is not null)
+        {
+            throw new InvalidOperationException(
+                $"{nameof(SqlFence.CommitOnceAsync)} commits this transaction when its function returns. Remove the " +
+                $"call of {nameof(CommitAsync)}.");
+        }
+
+        await CommitAsOwnerAsync(cancellationToken);
     }
 
     /// <summary>Rolls back the transaction if it was not committed, and closes a connection that it opened.</summary>
@@ -165,11 +160,41 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         }
     }
 
+    internal static async Task<SqlFencedTransaction> BeginAsync(
+        DbConnection connection,
+        Term term,
+        SqlFenceOptions options,
+        OnceCommit? once,
+        CancellationToken cancellationToken)
+    {
+        var fenced = new SqlFencedTransaction(connection, options, once);
+        try
+        {
+            await fenced.StartAsync(term, cancellationToken);
+            return fenced;
+        }
+        catch
+        {
+            await fenced.DisposeAsync();
+            throw;
+        }
+    }
+
+    internal async Task CommitAsOwnerAsync(CancellationToken cancellationToken)
+    {
+        if (_hasEnded)
+            throw TransactionGuard.CreateEndedException();
+        await _guard!.ThrowIfEndedAsync(cancellationToken);
+        await Transaction.CommitAsync(cancellationToken);
+        await EndAsync();
+    }
+
     private async Task StartAsync(Term term, CancellationToken cancellationToken)
     {
         if (_closesConnection)
             await Connection.OpenAsync(cancellationToken);
-        await _fence.EnsureCreatedAsync(cancellationToken);
+        await (_once?.PrepareAsync(Connection, _fence, cancellationToken) ??
+            _fence.EnsureCreatedAsync(cancellationToken));
         _transaction = await Connection.BeginTransactionAsync(cancellationToken);
         await _fence.LimitIdleTimeAsync(_transaction, cancellationToken);
         await _fence.AdvanceAsync(_transaction, term, cancellationToken);

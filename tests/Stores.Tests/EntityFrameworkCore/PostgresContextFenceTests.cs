@@ -11,7 +11,7 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
     : ServerContextFenceTests, IClassFixture<PostgresServer>
 {
     public override async ValueTask DisposeAsync() =>
-        await postgres.QueryAsync("DROP TABLE IF EXISTS \"Orders\", election_fence, ops.fences");
+        await postgres.QueryAsync("DROP TABLE IF EXISTS \"Orders\", election_fence, election_commits, ops.fences");
 
     [Theory]
     [InlineData(true)]

@@ -37,6 +37,10 @@ internal static class PartitionElections
     /// <summary>Whether an election is that of a partition or of a plan.</summary>
     public static bool IsPartitioned(string election) => election.AsSpan().Count(Separator) == 2;
 
+    /// <summary>Whether an election is that of a partition in a fixed count.</summary>
+    public static bool IsIndexed(string election) => IsPartitioned(election) &&
+        char.IsAsciiDigit(election.ElementAtOrDefault(WithoutPartition(election).Length + Separator.Length));
+
     public static bool IsPlan(string? election) => election?.EndsWith(PlanSuffix, StringComparison.Ordinal) == true;
 
     /// <summary>Removes the partition from a name, so that metrics do not grow with the number of partitions.</summary>

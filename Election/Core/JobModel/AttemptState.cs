@@ -1,0 +1,26 @@
+using System.Collections.Concurrent;
+
+namespace AspireElection.Jobs;
+
+/// <summary>What all contexts of one attempt share, and what a transaction that commits once must know.</summary>
+/// <param name="tokens">The tokens after whose cancellation the job may have left its work unfinished.</param>
+internal sealed class AttemptState(params CancellationToken[] tokens)
+{
+    /// <summary>The job's schedule, or null in a context that a test creates.</summary>
+    public JobSchedule? Schedule { get; init; }
+
+    /// <summary>The version of a run-once job.</summary>
+    public string? Version { get; init; }
+
+    /// <summary>Whether the run is for the time of a request, instead of an occurrence.</summary>
+    public bool IsExtraRun { get; init; }
+
+    /// <summary>The IDs of the commit records that the attempt has used, or is using.</summary>
+    public ConcurrentDictionary<string, bool> UsedRecords => LazyInitializer.EnsureInitialized(ref field);
+
+    public void ThrowIfCanceled()
+    {
+        foreach (var token in tokens)
+            token.ThrowIfCancellationRequested();
+    }
+}

@@ -1,0 +1,33 @@
+// Start any number of instances. They share the tenants, and bill each one exactly once per night:
+//   ConnectionStrings__postgres='Host=localhost;Username=…;Password=…' dotnet run
+//   ConnectionStrings__mariadb='Server=localhost;Database=…;User ID=…;Password=…' dotnet run
+// For a night every ten seconds, add '--AspireElection:Jobs:invoices:Schedule=*/10 * * * * *'.
+using System.Data.Common;
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using Billing;
+using MySqlConnector;
+using Npgsql;
+
+var builder = Host.CreateApplicationBuilder(args);
+var election = builder.AddElection("billing");
+if (builder.Configuration.GetConnectionString("mariadb") is { } mariaDb)
+{
+    builder.Services.AddSingleton<DbDataSource>(_ => new MySqlDataSource(mariaDb));
+    election.UseSql();
+}
+else
+{
+    var postgres = builder.Configuration.GetConnectionString("postgres")!;
+    builder.Services.AddSingleton<DbDataSource>(_ => NpgsqlDataSource.Create(postgres));
+    election.UsePostgres("postgres");
+}
+
+builder.Services.AddSingleton<Invoices>();
+election.AddMigrations<Invoices>((invoices, token) => invoices.CreateTableAsync(token), version: "1")
+    .AddPartitionedJob(
+        "invoices",
+        JobSchedule.Cron("0 2 * * *"),
+        (_, _) => Task.FromResult<IEnumerable<string>>(["north", "east", "south", "west"]),
+        (context, token) => context.Services.GetRequiredService<Invoices>().BillAsync(context, token));
+await builder.Build().RunAsync();
