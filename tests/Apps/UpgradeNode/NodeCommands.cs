@@ -61,6 +61,12 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
             case ["run-partition", var job, var key]:
                 await election.RunPartitionAsync(job, key);
                 return null;
+            case ["retry", var job, var year]:
+                await election.RetryJobAsync(job, YearlyJobs.OccurrenceIn(year));
+                return null;
+            case ["run-occurrence", var job, var year]:
+                await YearlyJobs.RunOccurrenceAsync(election, job, year);
+                return null;
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));
         }

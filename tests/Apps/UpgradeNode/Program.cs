@@ -11,7 +11,9 @@ namespace AspireElection.UpgradeNode;
 /// </summary>
 internal static class Program
 {
-    /// <param name="args">The node ID, the store, and optionally <see cref="NodeCache.Flag"/>.</param>
+    public const string StandbyFlag = "--standby";
+
+    /// <param name="args">The node ID, the store, and optionally flags such as <see cref="NodeCache.Flag"/>.</param>
     private static async Task Main(string[] args)
     {
         var (nodeId, store) = (args[0], new NodeStore(args[1]));
@@ -29,6 +31,7 @@ internal static class Program
             options.DrainLimit = TimeSpan.FromSeconds(20);
             options.RetryPeriod = TimeSpan.FromMilliseconds(400);
             options.WarmUp = false;
+            options.Standby = args.Contains(StandbyFlag);
             options.WhileLeading.Add(leader.RunAsync);
         }));
         Workload.AddJobsTo(election);
@@ -37,6 +40,9 @@ internal static class Program
 
         if (args.Contains(NodeCache.Flag))
             NodeCache.AddTo(election, nodeId);
+
+        if (args.Contains(YearlyJobs.Flag))
+            YearlyJobs.AddTo(election);
 
         using var host = builder.Build();
         await host.StartAsync();

@@ -44,9 +44,9 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
             Start(build);
     }
 
-    public UpgradeNodeProcess Start(NodeBuild build)
+    public UpgradeNodeProcess Start(NodeBuild build, params string[] flags)
     {
-        string[] arguments = hasCache ? [store, NodeCache.Flag] : [store];
+        string[] arguments = hasCache ? [store, NodeCache.Flag, .. flags] : [store, .. flags];
         var node = new UpgradeNodeProcess(
             $"{build.Name}-{_started.Count + 1}", build, arguments, _server.ConnectionString, Journal);
         _started.Add(node);

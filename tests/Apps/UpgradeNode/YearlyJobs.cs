@@ -1,0 +1,41 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+
+namespace AspireElection.UpgradeNode;
+
+/// <summary>Cron jobs whose past occurrences a test requests. Each run prints its key, if any, and its year.</summary>
+internal static class YearlyJobs
+{
+    public const string Flag = "--yearly";
+    public const string LeaderJob = "yearly";
+    public const string PartitionedJob = "yearly-per-key";
+    public const int FailingYear = 2001;
+
+    public static void AddTo(ElectionBuilder election)
+    {
+        var yearly = JobSchedule.Cron("0 0 1 1 *");
+        election
+            .AddLeaderJob(LeaderJob, yearly, PrintRunOf(LeaderJob))
+            .AddPartitionedJob(
+                PartitionedJob,
+                yearly,
+                (_, _) => Task.FromResult<IEnumerable<string>>(Workload.Keys),
+                PrintRunOf(PartitionedJob),
+                options => options.SettlingTime = TimeSpan.FromMilliseconds(200));
+    }
+
+    public static DateTimeOffset OccurrenceIn(string year) =>
+        new(int.Parse(year, provider: null), 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>Uses reflection, because this file is also compiled against a release that lacks the method.</summary>
+    public static Task RunOccurrenceAsync(Candidate election, string job, string year) =>
+        (Task)typeof(Candidate).GetMethod(nameof(RunOccurrenceAsync))!
+            .Invoke(election, [job, OccurrenceIn(year), null, CancellationToken.None])!;
+
+    private static Func<JobContext, CancellationToken, Task> PrintRunOf(string job) => (context, _) =>
+    {
+        var year = context.ScheduledTime.Year;
+        new NodeEvent(NodeEventKind.JobRan, job, context.Term, $"{context.Partition?.Key} {year}").Print();
+        return year == FailingYear ? throw new IOException("No route.") : Task.CompletedTask;
+    };
+}
