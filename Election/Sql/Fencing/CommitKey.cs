@@ -43,7 +43,7 @@ internal sealed record CommitKey(string HistoryId, long Ticks, string RecordId, 
             new(IdentifyHistory(context), ticks, Hash(options.Name, kind, occurrence), occurrence);
     }
 
-    /// <summary>With another fixed count, the same index stands for other items.</summary>
+    /// <summary>With another fixed count, the same index covers other items.</summary>
     private static string IdentifyHistory(JobContext context)
     {
         var election = context.Term.Election;

@@ -156,6 +156,16 @@ public abstract class CommitOnceTests(SqlDatabase database) : SqlTestBase(databa
         Assert.True(await CommitAsync(Run(tenant: "münchen")));
     }
 
+    /// <summary>With other IDs, an update would commit every recorded night again.</summary>
+    [Fact]
+    public async Task The_stored_IDs_of_a_record_never_change()
+    {
+        await CommitAsync(Run(tenant: "north"));
+        var hasIds = $"history_id = '86a76fb7561e0b09acb365c72956ee2e' AND ticks = {Night.UtcTicks} " +
+            "AND record_id = '99945aac7b4e308dd54224b95942cd21'";
+        Assert.Equal(1, await Database.CountAsync($"{Records} WHERE {hasIds}"));
+    }
+
     [Fact]
     public async Task The_open_transaction_of_one_tenant_blocks_no_other_while_both_prune()
     {
