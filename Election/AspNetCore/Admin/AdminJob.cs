@@ -20,12 +20,13 @@ internal sealed record AdminJob(
     int Interrupted,
     DateTimeOffset? LastSuccess,
     IReadOnlyList<PastRun> LastRuns,
-    IReadOnlyList<PastRun> UnfinishedRuns)
+    IReadOnlyList<PastRun> UnfinishedRuns,
+    PartitionSummary? Partitions)
 {
     public static AdminJob From(JobState state) => new(
         state.Job, state.Schedule, state.Status.ToString().ToLowerInvariant(), state.IsPaused, state.Progress,
         state.NextRun, state.LastRun, state.LastNode, state.LastDurationMs, state.LastError, state.Runs,
-        state.Interrupted, state.LastSuccess, state.LastRuns, state.UnfinishedRuns);
+        state.Interrupted, state.LastSuccess, state.LastRuns, state.UnfinishedRuns, state.Partitions);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

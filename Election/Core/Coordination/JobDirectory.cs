@@ -13,8 +13,7 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
 
     /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
     public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken) =>
-        JobStateReader.ReadAllAsync(
-            context.Store, context.Election, controller.Prepare().InitialStates, cancellationToken);
+        new JobList(context, controller.Prepare()).ReadAsync(cancellationToken);
 
     public PartitionDefinition? FindOwn(string job) =>
         Workload.Partitions?.Definitions.FirstOrDefault(definition => definition.Name == job);
@@ -95,7 +94,8 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     public async Task<(JobState State, bool IsPartitioned)> FindAsync(string job, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(job);
-        var jobs = await GetJobsAsync(cancellationToken);
+        var initial = controller.Prepare().InitialStates;
+        var jobs = await JobStateReader.ReadAllAsync(context.Store, context.Election, initial, cancellationToken);
         var recorded = jobs.FirstOrDefault(state => state.Job == job);
         // A job that has become partitioned still has its old record, which a later leader marks as removed.
         if (recorded is { Status: not LeaderJobStatus.Removed } && FindOwn(job) is null)

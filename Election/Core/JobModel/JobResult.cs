@@ -9,6 +9,9 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     /// <inheritdoc cref="PastRun.ErrorType"/>
     public string? ErrorType { get; init; }
 
+    /// <summary>What the run has thrown, or null.</summary>
+    public Exception? Exception { get; init; }
+
     /// <summary>Where the run has thrown, or null.</summary>
     public ErrorSite? Site { get; init; }
 
@@ -41,6 +44,7 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     public static JobResult Of(Exception error) => new(RunOutcome.Failed, default, ErrorText.Of(error))
     {
         ErrorType = error.GetType().FullName,
+        Exception = error,
         Site = ErrorSite.Of(error),
     };
 }

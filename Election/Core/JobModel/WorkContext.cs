@@ -14,4 +14,7 @@ internal sealed record WorkContext(
 
     /// <summary>Called from any thread. Must not block.</summary>
     public Action<EndedRun>? OnRunEnded { get; init; }
+
+    /// <summary>Null unless the application has a callback for failed runs.</summary>
+    public FailureQueue? Failures { get; init; }
 }

@@ -93,6 +93,9 @@ public sealed class AdminApiTests : IAsyncDisposable
         Assert.Equal(202, await PostAsync($"{Run}?key=2"));
         await Wait.UntilAsync(() => started.Task.IsCompleted, "the partition runs");
         var run = await started.Task;
+        using var jobs = JsonDocument.Parse(await _replicas.Http.GetStringAsync(new Uri(replica.Root, "shop/jobs")));
+        var listed = jobs.RootElement.EnumerateArray().Single(job => job.GetProperty("job").GetString() == "sync");
+        Assert.Equal(3, listed.GetProperty("partitions").GetProperty("count").GetInt32());
         Assert.Equal(("2", 202), (run.Key, await PostAsync(Cancel)));
         await Wait.UntilAsync(() => run.Token.IsCancellationRequested, "the run is canceled");
 

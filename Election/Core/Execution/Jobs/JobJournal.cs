@@ -21,6 +21,9 @@ internal sealed class JobJournal(
     /// <inheritdoc cref="RecordWriter.Error"/>
     public string? WriteError => Writer.Error;
 
+    /// <inheritdoc cref="RecordWriter.IsWritten"/>
+    public bool IsWritten => Writer.IsWritten;
+
     /// <summary>Makes the next save write what an earlier one has failed to.</summary>
     public void MarkUnsaved()
     {

@@ -11,6 +11,7 @@ internal sealed class ScheduledJob : ActiveWork
     private readonly JobDefinition _job;
     private readonly JobJournal _journal;
     private readonly ClosedRunReporter _reporter;
+    private readonly FailedRunReporter? _failures;
     private readonly JobCancellation _cancellation;
     private readonly long _firstTerm;
     private readonly int _position;
@@ -37,6 +38,8 @@ internal sealed class ScheduledJob : ActiveWork
         _cancellation = new(term);
         _position = position;
         _takesCommands = existed is not null;
+        // The migrations take no commands, and are repeated until they succeed.
+        _failures = _takesCommands && term.Context.Failures is { } queue ? new(_job, term, journal, queue) : null;
         _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
         var stored = journal.State;
         HasFailedEarlier = stored.Status == LeaderJobStatus.Failed;
@@ -241,6 +244,7 @@ internal sealed class ScheduledJob : ActiveWork
     {
         var now = Moment.Of(Term.Clock);
         _journal.RecordEnd(result);
+        _failures?.OnAttemptEnded(run, result);
         Plan = JobRules.End(Plan, result, _job.Policy, now);
         if (result.Outcome != RunOutcome.Stopped && Term.Leadership.IsTrusted)
             InterruptedRun = null;
@@ -284,6 +288,7 @@ internal sealed class ScheduledJob : ActiveWork
     private void OnRecorded()
     {
         Slot.ObserveRecord(_firstTerm);
+        _failures?.OnSaved();
         _hasBegun = true;
     }
 
@@ -292,6 +297,7 @@ internal sealed class ScheduledJob : ActiveWork
         var now = Term.Clock.GetUtcNow();
         var closed = Plan.Closed;
         Plan = Plan with { Closed = [] };
+        _failures?.OnClosed(closed, Plan);
         _journal.Update(PlanHealth.Save(Plan, _job, now) with { FirstTerm = _firstTerm }, closed, now);
         _reporter.Report(closed, now);
         var request = Plan.Requests.Known;

@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Hosting;
 
 /// <summary>
@@ -8,5 +10,13 @@ internal sealed class CandidateDisposal : IAsyncDisposable
 {
     public Candidate? Candidate { get; set; }
 
-    public ValueTask DisposeAsync() => Candidate?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public async ValueTask DisposeAsync()
+    {
+        using var detached = CallerContext.Leave();
+        if (Candidate is not { } candidate)
+            return;
+
+        await candidate.DisposeAsync();
+        candidate.Work.Workload.Context?.Failures?.Stop();
+    }
 }

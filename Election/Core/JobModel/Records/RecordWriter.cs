@@ -27,6 +27,9 @@ internal sealed class RecordWriter(
     /// <summary>Why the record cannot be written, or null. A short outage of the store does not count.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>Whether the store has acknowledged the last write.</summary>
+    public bool IsWritten => _failures == 0;
+
     private Leadership Leadership => term.Leadership;
 
     /// <summary>Writes what has changed, without retrying, and returns whether that has succeeded.</summary>

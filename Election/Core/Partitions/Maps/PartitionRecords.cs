@@ -11,12 +11,17 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
     /// <inheritdoc cref="PartitionMap.GetJobStateAsync"/>
     public async Task<JobState?> ReadAsync(PartitionMap map, string key, CancellationToken cancellationToken)
     {
-        var name = PartitionElections.Partition(PartitionElections.PrefixOf(election, service), key, map.HasFixedCount);
-        var entries = await ledger.ReadAsync(name, JobState.KeyPrefix + service, cancellationToken);
-        var state = RecordReader.Read(entries, service).ForDisplay(service);
+        var state = (await ReadRecordAsync(key, map.HasFixedCount, cancellationToken)).ForDisplay(service);
         // The record of a service is current only after a failure.
         return state is null or { Schedule: JobState.ServiceSchedule, Status: not LeaderJobStatus.Failed }
             ? null
             : state.WithControl(map.IsPaused, isDisabled: false);
+    }
+
+    public async Task<JobRecord> ReadRecordAsync(string key, bool hasFixedCount, CancellationToken cancellationToken)
+    {
+        var name = PartitionElections.Partition(PartitionElections.PrefixOf(election, service), key, hasFixedCount);
+        var entries = await ledger.ReadAsync(name, JobState.KeyPrefix + service, cancellationToken);
+        return RecordReader.Read(entries, service);
     }
 }

@@ -1,0 +1,110 @@
+using AspireElection.Partitions;
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Lists the leader's work, and each partitioned job or service as one entry.</summary>
+internal sealed class JobList(ElectionContext context, Workload workload)
+{
+    /// <summary>A partition's record costs one request, and a job can have thousands of partitions.</summary>
+    private const int MaxRecords = 32;
+
+    /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
+    public async Task<IReadOnlyList<JobState>> ReadAsync(CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        var stored =
+            await JobStateReader.ReadAsync(context.Store, context.Election, workload.InitialStates, cancellationToken);
+        var own = workload.Partitions?.Definitions.ToDictionary(each => each.Name, each => each.Work) ?? [];
+        var partitioned = await Task.WhenAll(own.Keys.Union(stored.Commands.Partitioned)
+            .Where(name => !stored.Jobs.Any(job => job.Job == name && IsLeaderWork(job, own.ContainsKey(name))))
+            .Select(name => SummarizeAsync(name, own.GetValueOrDefault(name), stored.Commands, cancellationToken)));
+        var jobs = partitioned.Concat(stored.Jobs).DistinctBy(job => job.Job);
+        return [.. jobs.OrderBy(job => job.Job, StringComparer.Ordinal)];
+    }
+
+    /// <summary>A name that has changed its kind has records of both, and the leader's build decides.</summary>
+    private static bool IsLeaderWork(JobState job, bool isPartitionedHere) =>
+        isPartitionedHere ? job.View.Listed is not null : job.Status != LeaderJobStatus.Removed;
+
+    private async Task<JobState> SummarizeAsync(
+        string name, WorkDefinition? own, JobCommands commands, CancellationToken cancellationToken)
+    {
+        var map = workload.Partitions?.Find(name) is { IsCurrent: true } node
+            ? node.Map
+            : await new PartitionReader(context.Store, context.Election, name, context.Clock)
+                .ReadAsync(commands, cancellationToken);
+        var isService = own?.IsService ?? commands.IsPartitionedService(name) == true;
+        // A service's record is current only after a failure.
+        var sample = map.Partitions.Where(partition => !isService || partition.Status == PartitionStatus.Failed)
+            .OrderBy(partition => partition.Status != PartitionStatus.Failed)
+            .ThenBy(partition => partition.Status != PartitionStatus.Running)
+            .ThenBy(partition => partition.Owner is null)
+            .Take(MaxRecords)
+            .Select(partition => partition.Key)
+            .ToHashSet();
+        var records = await map.ReadStatesAsync(sample.Contains, cancellationToken);
+        var recorded = records.Where(each => each.State is not null).Select(each => (each.Partition, each.State!));
+        var state = Combine(map, [.. recorded], isService);
+        if (own is not null && state.Schedule.Length == 0)
+            state = state with { Schedule = own.ScheduleText };
+
+        var isEnabledHere = own is { Override.IsDisabled: false };
+        var isDisabled = !isEnabledHere && commands.DisablingOf(name) is { IsPaused: true };
+        // Nodes that have the work disabled do not report for it.
+        if (own is null && map.Nodes.Count == 0 && !isDisabled)
+            state = state with { State = "removed: no running node has this partitioned work", NextRun = null };
+
+        return state.WithControl(commands.PauseOf(name)?.IsPaused == true, isDisabled);
+    }
+
+    private static JobState Combine(
+        PartitionMap map, List<(PartitionState Partition, JobState State)> records, bool isService)
+    {
+        var statuses = map.Partitions.ToDictionary(partition => partition.Key, partition => partition.Status);
+        // A job's record is more recent than its owner's report.
+        foreach (var (partition, state) in isService ? [] : records)
+            statuses[partition.Key] = GetStatus(partition, state);
+
+        var summary = new PartitionSummary
+        {
+            Count = statuses.Count,
+            Running = statuses.Values.Count(status => status == PartitionStatus.Running),
+            Failed = statuses.Values.Count(status => status == PartitionStatus.Failed),
+            Unowned = map.Partitions.Count(partition => partition.Owner is null),
+        };
+        var errors = records.Where(each => statuses[each.Partition.Key] == PartitionStatus.Failed)
+            .Select(each => $"'{UntrustedText.Line(each.Partition.Key)}': {each.State.View.Outcomes.Error}");
+        var states = records.ConvertAll(each => each.State);
+        var latest = states.MaxBy(state => state.LastRun);
+        var isDone = states.Count > 0 && states.TrueForAll(state => state.Status == LeaderJobStatus.Done);
+        return new()
+        {
+            Job = map.Service,
+            Schedule = isService ? JobState.ServiceSchedule : latest?.Schedule ?? "",
+            Status = summary switch
+            {
+                { Failed: > 0 } => LeaderJobStatus.Failed,
+                { Running: > 0 } => LeaderJobStatus.Running,
+                _ => isDone ? LeaderJobStatus.Done : LeaderJobStatus.Waiting,
+            },
+            Partitions = summary,
+            LastError = errors.FirstOrDefault(),
+            LastRun = latest?.LastRun,
+            LastNode = latest?.LastNode,
+            LastDurationMs = latest?.LastDurationMs,
+            LastSuccess = states.Min(state => state.LastSuccess),
+            NextRun = states.Min(state => state.NextRun),
+        };
+    }
+
+    private static PartitionStatus GetStatus(PartitionState partition, JobState state)
+    {
+        if (WorkHealth.HasPartitionFailed(state.View.Outcomes))
+            return PartitionStatus.Failed;
+
+        var isRunning = state.Status == LeaderJobStatus.Running && partition.Owner is not null;
+        return isRunning ? PartitionStatus.Running : PartitionStatus.Owned;
+    }
+}
