@@ -46,7 +46,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             .ToHashSet();
         var records = await map.ReadStatesAsync(sample.Contains, cancellationToken);
         var recorded = records.Where(each => each.State is not null).Select(each => (each.Partition, each.State!));
-        var state = Combine(map, [.. recorded], isService);
+        var state = Combine(map, [.. recorded], sample.Count, isService);
         if (own is not null && state.Schedule.Length == 0)
             state = state with { Schedule = own.ScheduleText };
 
@@ -60,7 +60,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
     }
 
     private static JobState Combine(
-        PartitionMap map, List<(PartitionState Partition, JobState State)> records, bool isService)
+        PartitionMap map, List<(PartitionState Partition, JobState State)> records, int sampled, bool isService)
     {
         var statuses = map.Partitions.ToDictionary(partition => partition.Key, partition => partition.Status);
         // A job's record is more recent than its owner's report.
@@ -73,6 +73,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             Running = statuses.Values.Count(status => status == PartitionStatus.Running),
             Failed = statuses.Values.Count(status => status == PartitionStatus.Failed),
             Unowned = map.Partitions.Count(partition => partition.Owner is null),
+            Sampled = sampled,
         };
         var errors = records.Where(each => statuses[each.Partition.Key] == PartitionStatus.Failed)
             .Select(each => $"'{UntrustedText.Line(each.Partition.Key)}': {each.State.View.Outcomes.Error}");
@@ -96,8 +97,19 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             LastDurationMs = latest?.LastDurationMs,
             LastSuccess = states.Min(state => state.LastSuccess),
             NextRun = states.Min(state => state.NextRun),
+            UnfinishedRuns = MergeUnfinished(states),
         };
     }
+
+    /// <summary>A retry names only a time, so each has one entry. A failure says more than another outcome.</summary>
+    private static List<PastRun> MergeUnfinished(List<JobState> states) =>
+    [
+        .. states.SelectMany(state => state.UnfinishedRuns)
+            .OrderBy(run => run.ScheduledTime)
+            .ThenBy(run => !run.HasFailed)
+            .DistinctBy(run => run.ScheduledTime)
+            .TakeLast(UnfinishedRun.Kept),
+    ];
 
     private static PartitionStatus GetStatus(PartitionState partition, JobState state)
     {

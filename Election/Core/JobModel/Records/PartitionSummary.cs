@@ -14,4 +14,11 @@ public sealed class PartitionSummary
 
     /// <summary>Gets the number of partitions that no node owns at the moment.</summary>
     public int Unowned { get; init; }
+
+    /// <summary>
+    /// Gets the number of partitions from which the job's times, error and unfinished runs are taken: at most 32, the
+    /// failed ones first. If it is below <see cref="Count"/>, read the others with
+    /// <see cref="ILeaderElection.GetPartitionsAsync"/>.
+    /// </summary>
+    public int Sampled { get; init; }
 }

@@ -19,7 +19,8 @@ public sealed class TenantListTests
             var state = Assert.Single(await replica.Node.GetJobsAsync());
             Assert.Equal((Invoices.Name, $"{job.Schedule}"), (state.Job, state.Schedule));
             Assert.Equal((LeaderJobStatus.Failed, "'b': No route."), (state.Status, state.LastError));
-            Assert.True(state.Partitions is { Count: 3, Running: 1, Failed: 1, Unowned: 0 });
+            Assert.True(state.Partitions is { Count: 3, Running: 1, Failed: 1, Unowned: 0, Sampled: 3 });
+            Assert.Equal(job[0], Assert.Single(state.UnfinishedRuns).ScheduledTime);
         }
     });
 
@@ -72,7 +73,7 @@ public sealed class TenantListTests
 
             var state = Assert.Single(await admin.Node.GetJobsAsync());
 
-            Assert.True(state is { Partitions: { Count: 80, Failed: 1 }, LastError: "'170': No route." });
+            Assert.True(state is { Partitions: { Count: 80, Failed: 1, Sampled: 32 }, LastError: "'170': No route." });
             Assert.InRange(reads, 1, 40);
         });
 }
