@@ -16,17 +16,14 @@ public sealed class TestLeadership : ILeadershipOwner
     private static readonly TimeSpan TrustDuration = TimeSpan.FromDays(30);
 
     /// <summary>Starts a leadership.</summary>
-    /// <param name="token">
-    /// The fencing token, or 0 for one that is not stale: 1, unless an earlier test leadership of this process and
-    /// election had a higher token.
-    /// </param>
+    /// <param name="token">The fencing token. The default is 1.</param>
     /// <param name="election">The name of the election. The default is <c>test</c>.</param>
     /// <param name="nodeId">The name of the leader. The default is <c>test</c>.</param>
-    public TestLeadership(long token = 0, string election = "test", string nodeId = "test")
+    public TestLeadership(long token = 1, string election = "test", string nodeId = "test")
     {
         var clock = BootClock.Instance;
         Leadership = new Leadership(
-            new Term(election, new CandidateId(nodeId, "test"), TestTokens.Choose(token, election, nodeId)),
+            new Term(election, new CandidateId(nodeId, "test"), token),
             clock.GetUtcNow(),
             new TrustWindow(clock, clock.After(TrustDuration)),
             clock,

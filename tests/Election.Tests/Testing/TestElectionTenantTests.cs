@@ -54,18 +54,6 @@ public sealed class TestElectionTenantTests
         Assert.Equal(["north"], _bills);
     });
 
-    [Fact]
-    public async Task A_default_test_leadership_is_not_stale_after_one_with_a_higher_token()
-    {
-        var election = $"{Guid.NewGuid():N}";
-        var first = new TestLeadership(election: election);
-        await first.Ledger.WriteAsync(new TestLeadership(token: 7, election).Leadership.Term, "key", "7", default);
-
-        await first.Ledger.WriteAsync(new TestLeadership(election: election).Leadership.Term, "key", "new", default);
-
-        Assert.Equal((1, 1), (first.Leadership.Token, new TestLeadership(token: 1, election).Leadership.Token));
-    }
-
     private async Task<(TestElection Test, Candidate Node)> StartAsync()
     {
         var test = _cluster.UseTestElection();

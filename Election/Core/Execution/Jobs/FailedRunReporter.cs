@@ -56,7 +56,8 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
             return true;
 
         var isCutShort = run is { Attempts: > 0, State: RunState.Interrupted or RunState.Missed };
-        var isRetryQueued = RunIds.ParseRetry(run.Id) > plan.Retries.Served;
+        var served = RunIds.IsBackfill(run.Id) ? plan.Retries.ServedBackfill : plan.Retries.Served;
+        var isRetryQueued = RunIds.ParseRetry(run.Id) > served;
         return isCutShort && !isRetryQueued && !run.ReopensInNextTerm;
     }
 

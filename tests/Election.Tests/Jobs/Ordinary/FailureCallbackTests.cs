@@ -67,7 +67,8 @@ public sealed class FailureCallbackTests
             await cluster.RollAsync(Reporting(job.Add));
             await job.UntilAsync(1, 60);
 
-            Assert.Equal(repeats ? [] : [job[0]], _failed.Select(run => run.ScheduledTime));
+            List<DateTimeOffset> expected = repeats ? [] : [job[0]];
+            Assert.Equal(expected, _failed.Select(run => run.ScheduledTime));
             Assert.All(_failed, run => Assert.Contains("interrupted", run.Error, StringComparison.Ordinal));
         });
 
@@ -103,20 +104,23 @@ public sealed class FailureCallbackTests
         Assert.Equal("No route.", Assert.Single(_failed).Error);
     });
 
-    [Fact]
-    public void A_failed_retry_is_reported_again_but_an_interrupted_one_is_not() => Deployment.Run(async cluster =>
-    {
-        var job = new Nights(cluster);
-        job.Fails = (_, time) => time == job[0];
-        var replica = await cluster.StartAsync(Reporting(job.Add));
-        await job.UntilAsync(1, 60);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_failed_retry_is_reported_again_but_an_interrupted_one_is_not(bool isBackfill) =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Nights(cluster);
+            job.Fails = (_, time) => time == job[0];
+            var node = (await cluster.StartAsync(Reporting(job.Add))).Node;
+            await job.UntilAsync(1, 60);
 
-        await replica.Node.RetryJobAsync(Nights.Name, job[0]);
-        await cluster.RollAsync(Reporting(job.Add));
-        await cluster.DelayAsync(60);
+            await (isBackfill ? node.RunOccurrenceAsync(Nights.Name, job[0]) : node.RetryJobAsync(Nights.Name, job[0]));
+            await cluster.RollAsync(Reporting(job.Add));
+            await cluster.DelayAsync(60);
 
-        Assert.Equal([job[0], job[0]], _failed.Select(run => run.ScheduledTime));
-    });
+            Assert.Equal([job[0], job[0]], _failed.Select(run => run.ScheduledTime));
+        });
 
     [Fact]
     public void A_canceled_run_and_a_periodic_run_that_a_handover_ends_are_not_reported() =>
