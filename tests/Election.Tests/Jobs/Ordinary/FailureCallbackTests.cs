@@ -185,11 +185,14 @@ public sealed class FailureCallbackTests
     [Fact]
     public void A_full_queue_drops_further_runs_with_one_error_and_recovers() => Deployment.Run(async cluster =>
     {
-        var replica = await cluster.StartAsync(Reporting(election => AddFailingJob(election)));
+        var released = new TaskCompletionSource();
+        var replica = await cluster.StartAsync(
+            Reporting(election => AddFailingJob(election).OnJobFailed((_, _) => released.Task)));
         var queue = replica.Node.Work.Workload.Context!.Failures!;
 
         for (var count = 0; count < FailureQueue.Capacity + 5; count++)
             queue.Add(new("fail", null, cluster.Now, "No route.", null));
+        released.SetResult();
         await cluster.DelayAsync(1);
         await RunAsync(cluster, replica, times: 1);
 
