@@ -38,7 +38,7 @@ internal static class TestPartitionRun
             if (!lease.Runner.TryRun(job))
                 throw CreateLostException(job, key);
 
-            while (!await ended.Task.CompletesWithinAsync(PollPeriod, node.Service.Context.Clock))
+            while (!await ended.Task.CompletesWithinAsync(PollPeriod, node.Service.Context.Clock, cancellationToken))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var canStillEnd = lease.Runner.IsPlanned || lease.Slot.IsBusy;
