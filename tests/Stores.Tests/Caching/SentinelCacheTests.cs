@@ -39,12 +39,14 @@ public sealed class SentinelCacheTests : RespServerTests
         await redis.Primary.UntilRespondsAsync($"GET {ValueKey}", "new");
         Assert.Contains("old", await redis.Replica.SendAsync($"GET {ValueKey}"));
 
+        // Standby could otherwise cancel the run before the response to its write has arrived.
+        var cache = host.Services.GetRequiredService<WarmCache<string>>();
+        await Until(async () => await cache.GetAsync() == "new", "the replica serves its own write");
         node.Standby = true;
         await Until(() => !node.IsLeader, "the node stops loading");
         var laterVersion = $"{long.MaxValue}:1:{long.MaxValue}";
         await redis.Primary.SendAsync($"MSET {ValueKey} \"newer\" {ValueKey}:version {laterVersion}");
 
-        var cache = host.Services.GetRequiredService<WarmCache<string>>();
         await Until(
             async () =>
             {
