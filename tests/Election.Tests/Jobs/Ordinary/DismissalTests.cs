@@ -1,5 +1,4 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
 
