@@ -149,7 +149,6 @@ public sealed class SqlFolderTests(PostgresServer postgres) : SqlFileFacts(postg
     /// <summary>Starts a replica with one step per folder, and returns its error, or null if it has migrated.</summary>
     private async Task<string?> StartAsync(Action<SqlMigrationOptions>? configure = null, string[]? folders = null)
     {
-        const string Failed = "will be retried: ";
         await using var replica = new Replica("node", Store, election =>
         {
             election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
@@ -157,10 +156,10 @@ public sealed class SqlFolderTests(PostgresServer postgres) : SqlFileFacts(postg
                 election.AddSqlMigrations(Path.Combine(_folder.Path, folder), configure ?? (_ => { }));
         });
         var waiting = replica.WaitForAsync();
+        // The job's state shows no error while a retry runs.
+        var migrator = replica.Node.Work.Workload.Migrator!;
         await Wait.UntilAsync(
-            () => waiting.IsCompleted || replica.Log.Any(line => line.Contains(Failed, StringComparison.Ordinal)),
-            "the migrations end",
-            within: TimeSpan.FromMinutes(1));
-        return waiting.IsCompletedSuccessfully ? null : (await replica.StateAsync())!.LastError!;
+            () => waiting.IsCompleted || migrator.HasFailed, "the migrations end", within: TimeSpan.FromMinutes(1));
+        return waiting.IsCompletedSuccessfully ? null : migrator.LastError ?? "the wait has failed";
     }
 }
