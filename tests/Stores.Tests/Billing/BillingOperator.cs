@@ -30,7 +30,7 @@ internal sealed class BillingOperator : IDisposable
 
     public int RequestedNights => _requestedAt.Count;
 
-    private ILeaderElection Election => _host.GetElection("billing");
+    private Candidate Election => _host.GetElection("billing");
 
     public Task StartAsync() => _host.StartAsync();
 
