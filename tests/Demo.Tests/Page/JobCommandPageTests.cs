@@ -1,4 +1,5 @@
 using System.Net;
+using AspireElection.Jobs;
 using AspireElection.Tests.Workers;
 
 namespace AspireElection.Tests.Page;
@@ -34,6 +35,54 @@ public sealed class JobCommandPageTests : PageTestBase
             "data-drill=\"2\" data-state=\"obeyed\"",
             "data-drill=\"3\" data-state=\"obeyed\"",
             "name=\"pause-job\" value=\"stale-members\"");
+    }
+
+    [Fact]
+    public async Task A_worker_receives_the_time_and_key_of_an_occurrence_and_its_refusals_are_explained()
+    {
+        const string Night = "2020-01-01T04:00:00+02:00";
+        var worker = Own(new WorkerProcess(
+            $"--lock-dir \"{Folder}\" --node-id n1 --lease-duration 10s",
+            $"ELECTION_ADMIN_TOKEN={WorkersToken}",
+            "AspireElection__Jobs__invoices__Schedule=0 2 1 1 *"));
+        await worker.WaitUntilListeningAsync();
+        var dashboard = await AdminDashboardAsync();
+        await dashboard.PageAsync("3 partitions: 3 owned", ">n1</th>");
+        using var admin = new Visitor(dashboard);
+        await admin.OpenAsync(PageToken);
+
+        await SendAsync("run-occurrence-job", "invoices", "2020-01-01T03:00:00Z");
+        await dashboard.PageAsync("the time is not a past occurrence");
+        await SendAsync("run-occurrence-job", "invoices", Night, key: "contoso&key=fabrikam");
+        await dashboard.PageAsync("the job has no such key");
+        await SendAsync("dismiss-job", $"invoices/{Night}");
+        await dashboard.PageAsync("the run is no longer unfinished, or is still being attempted");
+
+        await SendAsync("run-occurrence-job", "invoices", Night, key: "contoso");
+        await dashboard.PageAsync("data-drill=\"4\" data-state=\"obeyed\"");
+        Assert.Equal(["contoso"], await ListRequestedAsync());
+        await SendAsync("run-occurrence-job", "invoices", Night);
+        await dashboard.PageAsync("data-drill=\"5\" data-state=\"obeyed\"");
+        Assert.Equal(["contoso", "fabrikam"], await ListRequestedAsync());
+
+        async Task SendAsync(string command, string job, string time = "", string key = "")
+        {
+            var fields = Visitor.Fields(await admin.FormsAsync(), command);
+            fields[command] = job;
+            fields["time"] = time;
+            fields["partition"] = key;
+            using var response = await admin.SendAsync(fields);
+            Assert.Equal(HttpStatusCode.SeeOther, response.StatusCode);
+        }
+
+        async Task<IEnumerable<string>> ListRequestedAsync()
+        {
+            var request = (await JobCommands.ReadOrNoneAsync(Files, Election, default))
+                .BackfillsOf("invoices").Requests[^1];
+            Assert.Equal(new DateTimeOffset(2020, 1, 1, 2, 0, 0, TimeSpan.Zero), request.At);
+            string[] tenants = ["contoso", "fabrikam"];
+            return tenants.Where(tenant => request.AppliesTo(tenant, existed: false));
+        }
     }
 
     [Fact]
