@@ -43,9 +43,10 @@ public sealed class JobContext
     public DateTimeOffset ScheduledTime { get; init; } = DateTimeOffset.UnixEpoch;
 
     /// <summary>
-    /// Gets the occurrence for which <c>CommitOnceAsync</c> commits. It is the <see cref="ScheduledTime"/>, except that
-    /// an extra run of a cron job has the latest occurrence before its request.
+    /// Gets the occurrence of a cron job for which <c>CommitOnceAsync</c> commits. It is the
+    /// <see cref="ScheduledTime"/>, except that an extra run has the latest occurrence before its request.
     /// </summary>
+    /// <remarks>With any other schedule, it is the <see cref="ScheduledTime"/>, and identifies no work.</remarks>
     public DateTimeOffset Occurrence => State is { IsExtraRun: true, Schedule: { IsCron: true } schedule }
         ? schedule.LatestOccurrence(ScheduledTime)
         : ScheduledTime;

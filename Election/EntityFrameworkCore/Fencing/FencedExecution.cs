@@ -66,6 +66,12 @@ internal sealed class FencedExecution<TResult>(
             // This also waits until the server has ended the previous attempt, which holds the same lock.
             await fence.AdvanceAsync(inner, term, cancellationToken);
         }
+        catch (StaleTermException) when (once is not null)
+        {
+            if (await once.HasCommittedAsync(inner, cancellationToken))
+                return true;
+            throw;
+        }
         catch (StaleTermException) when (_countBeforeCommit is not null)
         {
             if (HasCommitted(await ReadLogAsync(inner, cancellationToken)))

@@ -51,10 +51,13 @@ internal abstract partial class Dialect
         statements.AddRange(Enumerable.Range(0, pruned).Select(row => FirstPrunedParameter + (2 * row)).Select(first =>
             $"DELETE FROM {table} WHERE history_id = @p0 " +
             $"AND ticks = {ParameterName(first)} AND record_id = {ParameterName(first + 1)}"));
-        statements.Add($"SELECT commit_id FROM {table} WHERE {IsRecord}{ReadCurrent}");
+        statements.Add(SelectCommitId(table));
         statements.Add($"SELECT pruned_ticks FROM {table} WHERE {IsPruningLimit}{ReadCurrent}");
         return string.Join("; ", statements);
     }
+
+    /// <summary>Takes the history, ticks and record ID. Returns no row if the record is missing.</summary>
+    public string SelectCommitId(TableName table) => $"SELECT commit_id FROM {table} WHERE {IsRecord}{ReadCurrent}";
 
     /// <summary>Returns the definition of the commit table's columns, given the types of its IDs and texts.</summary>
     protected static string DefineCommitColumns(string id, string text) =>

@@ -81,6 +81,15 @@ internal sealed class CommitTable
         return new StoredCommit((string)rows[^2][0], ToNumber(rows[^1][0]));
     }
 
+    /// <summary>Returns the ID of the transaction that has inserted a record, or null if there is none.</summary>
+    public async Task<string?> FindCommitIdAsync(
+        DbTransaction transaction, CommitKey key, CancellationToken cancellationToken)
+    {
+        object[] values = [key.HistoryId, key.Ticks, key.RecordId];
+        var rows = await QueryAsync(transaction, _dialect.SelectCommitId(Name), values, cancellationToken);
+        return rows is [[string commitId]] ? commitId : null;
+    }
+
     private static long ToNumber(object value) => Convert.ToInt64(value, CultureInfo.InvariantCulture);
 
     /// <summary>PostgreSQL refuses a null character, and its driver an unpaired surrogate.</summary>

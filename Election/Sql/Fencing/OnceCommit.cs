@@ -94,6 +94,17 @@ internal sealed class OnceCommit
             $"To keep records longer, raise {nameof(CommitOnceOptions)}.{nameof(CommitOnceOptions.Retention)}.");
     }
 
+    /// <summary>Returns whether an earlier transaction of this call has committed. It needs no fence.</summary>
+    public async Task<bool> HasCommittedAsync(DbTransaction transaction, CancellationToken cancellationToken)
+    {
+        if (_commitIds.Count == 0)
+            return false;
+
+        var commitId = await _table!.FindCommitIdAsync(transaction, _key, cancellationToken);
+        _ownsRecord = commitId is not null && _commitIds.Contains(commitId);
+        return _ownsRecord;
+    }
+
     /// <summary>Calls the application's function, and throws if the transaction must not commit.</summary>
     public async Task RunAsync(Func<CancellationToken, Task> operation, CancellationToken cancellationToken)
     {

@@ -26,6 +26,26 @@ public abstract partial class ContextFenceTests
         Assert.Equal(fault == FaultPoint.None ? 2 : 3, _faults.Transactions);
     }
 
+    [Theory]
+    [InlineData(FaultPoint.BeforeCommit, typeof(StaleTermException))]
+    [InlineData(FaultPoint.AfterCommit, null)]
+    public async Task A_retry_of_an_occurrence_after_a_failover_is_stale_only_if_its_commit_failed(
+        FaultPoint fault, Type? expected)
+    {
+        await using var db = CreateContext(retries: true);
+        _faults.Next = fault;
+        _faults.BeforeRetry = async () =>
+        {
+            await using var successor = CreateContext();
+            await CommitOnceAsync(successor, new TestLeadership(token: 2));
+        };
+
+        var error = await Record.ExceptionAsync(async () => Assert.True(await CommitOnceAsync(db)));
+
+        Assert.Equal(expected, error?.GetType());
+        Assert.Equal("5", await ReadAsync());
+    }
+
     [Fact]
     public async Task A_context_and_its_driver_share_the_record_of_an_occurrence()
     {
@@ -73,8 +93,8 @@ public abstract partial class ContextFenceTests
         Assert.Contains("its own transaction", error.Message, StringComparison.Ordinal);
     }
 
-    private Task<bool> CommitOnceAsync(ShopContext db) =>
-        db.Database.CommitOnceAsync(_leader.CreateJobContext(), token =>
+    private Task<bool> CommitOnceAsync(ShopContext db, TestLeadership? leader = null) =>
+        db.Database.CommitOnceAsync((leader ?? _leader).CreateJobContext(), token =>
         {
             db.Add(new Order { Quantity = 5 });
             return db.SaveChangesAsync(token);
