@@ -36,14 +36,17 @@ public abstract partial class ContextFenceTests
         _faults.Next = fault;
         _faults.BeforeRetry = async () =>
         {
-            await using var successor = CreateContext();
-            await CommitOnceAsync(successor, new TestLeadership(token: 2));
+            var successor = new TestLeadership(token: 2);
+            await using var other = CreateContext();
+            await CommitOnceAsync(other, successor);
+            // A call that finds the record rolls back, so it does not advance the fence.
+            await SaveAsync(successor.Leadership.Term, 7);
         };
 
         var error = await Record.ExceptionAsync(async () => Assert.True(await CommitOnceAsync(db)));
 
         Assert.Equal(expected, error?.GetType());
-        Assert.Equal("5", await ReadAsync());
+        Assert.Equal("5 7", await ReadAsync());
     }
 
     [Fact]
