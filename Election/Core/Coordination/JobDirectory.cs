@@ -94,8 +94,8 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     public async Task<(JobState State, bool IsPartitioned)> FindAsync(string job, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(job);
-        var initial = controller.Prepare().InitialStates;
-        var jobs = await JobStateReader.ReadAllAsync(context.Store, context.Election, initial, cancellationToken);
+        var jobs = await JobStateReader.ReadAllAsync(
+            context.Store, context.Election, controller.Prepare().InitialStates, cancellationToken);
         var recorded = jobs.FirstOrDefault(state => state.Job == job);
         // A job that has become partitioned still has its old record, which a later leader marks as removed.
         if (recorded is { Status: not LeaderJobStatus.Removed } && FindOwn(job) is null)

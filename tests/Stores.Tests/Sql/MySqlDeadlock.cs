@@ -14,11 +14,13 @@ internal static class MySqlDeadlock
         await rival.OpenAsync();
         var table = SqlDatabase.NewName();
         await RunAsync($"CREATE TABLE {table} (id int PRIMARY KEY, n int)");
-        await RunAsync($"INSERT INTO {table} VALUES {string.Join(',', Enumerable.Range(1, 200).Select(Row))}");
+        await RunAsync($"INSERT INTO {table} VALUES (1, 0), (2, 0)");
         await execute($"UPDATE {table} SET n = 1 WHERE id = 1");
 
-        // The server rolls back the transaction that has changed fewer rows.
-        await RunAsync($"BEGIN; UPDATE {table} SET n = 2 WHERE id > 1");
+        // The server rolls back the transaction that has changed fewer rows. An update of a range could scan the whole
+        // table, and so wait for the first row too early.
+        await RunAsync($"BEGIN; UPDATE {table} SET n = 2 WHERE id = 2");
+        await RunAsync($"INSERT INTO {table} VALUES {string.Join(',', Enumerable.Range(3, 200).Select(Row))}");
         var blocked = RunAsync($"UPDATE {table} SET n = 2 WHERE id = 1; COMMIT");
         var error = await Assert.ThrowsAsync<MySqlException>(() => execute($"UPDATE {table} SET n = 1 WHERE id = 2"));
         await blocked;
