@@ -19,7 +19,8 @@ internal static class MigrateCommand
         var name = $"shop-{Guid.NewGuid():N}";
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
-        var election = builder.AddElection(name).UsePostgres(options => options.ConnectionString = connectionString);
+        var election = builder.AddElection(name, options => options.WaitForMigrations = false)
+            .UsePostgres(options => options.ConnectionString = connectionString);
         election.AddSqlMigrations(_ =>
         [
             new($"{name}-1.sql", $"SELECT '{name}'"),
