@@ -46,12 +46,16 @@ internal static class MigrateCommand
             if (job?.Status == LeaderJobStatus.Done)
                 return Migrated;
 
-            // On a busy machine, the first failure is attributed to the thread pool, and a later one names the cause.
             var error = node.StoreError ?? job?.LastError;
-            if (error is not null && !error.StartsWith("The thread pool is starved", StringComparison.Ordinal))
+            if (error is not null && !IsProvisional(error))
                 return error;
 
             await poll.WaitForNextTickAsync(limit.Token);
         }
     }
+
+    /// <summary>On a busy machine, these come before the success, or before an error that names the cause.</summary>
+    private static bool IsProvisional(string error) =>
+        error.StartsWith("The thread pool is starved", StringComparison.Ordinal) ||
+        error.EndsWith("has not responded yet.", StringComparison.Ordinal);
 }
