@@ -16,7 +16,10 @@ public sealed class DemoJobTests
         await AspireRun.Expect(service.GetByText("no run to request")).ToBeVisibleAsync();
         var job = await FindKeyAsync(page, "invoices", "contoso");
 
-        await job.GetByRole(AriaRole.Button, new() { Name = "Run this partition" }).ClickAsync();
+        // The result can be shown before the response arrives, and leaving the page would then abort the request.
+        await page.RunAndWaitForRequestFinishedAsync(
+            () => job.GetByRole(AriaRole.Button, new() { Name = "Run this partition" }).ClickAsync(),
+            new() { Predicate = request => request.Method == "POST" });
 
         await AspireRun.Expect(page.Locator(".last-test"))
             .ToContainTextAsync(new Regex(@"invoices on n1 at \d\d:\d\d:\d\d UTC"));
