@@ -74,6 +74,7 @@ public sealed class PlainApplicationTests : IDisposable
                     $"ConnectionStrings__postgres={postgres.ConnectionString}",
                     $"ASPNETCORE_URLS={address}",
                     $"AspireElection__NodeId={node}",
+                    $"ASPNETCORE_ENVIRONMENT={(project == "Dashboard" ? "Development" : "Production")}",
                     .. settings,
                 ]);
             processes.Add(process);
