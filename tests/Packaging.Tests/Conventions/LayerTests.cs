@@ -11,16 +11,16 @@ public sealed class LayerTests
     /// <summary>The folders of Core, from the bottom up.</summary>
     private static readonly string[] s_layers =
     [
-        "Timing", "Stores", "Candidates", "JobModel", "Execution", "Migrations", "Partitions", "Coordination",
-        "Hosting", "Testing",
+        "Timing", "Stores", "Candidates", "Jobs/Model", "Jobs/Execution", "Migrations", "Partitions",
+        "Coordination", "Hosting", "Testing",
     ];
 
     private static readonly string[] s_exceptions =
     [
         // The facade offers the job and partition commands, and forwards them.
-        "Candidate.cs uses Partitions", "Candidate.cs uses JobModel", "Candidate.cs uses Coordination",
+        "Candidate.cs uses Partitions", "Candidate.cs uses Jobs/Model", "Candidate.cs uses Coordination",
         // Its interface returns JobState and PartitionMap.
-        "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses JobModel",
+        "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses Jobs/Model",
         // JobState.ReadAllAsync includes the migrations.
         "JobState.cs uses Coordination",
     ];
@@ -49,6 +49,9 @@ public sealed class LayerTests
         Assert.Empty(s_exceptions.Except(found));
     }
 
-    private static string FolderOf(SyntaxTree file) =>
-        Path.GetRelativePath(s_core, file.FilePath).Split(Path.DirectorySeparatorChar)[0];
+    private static string FolderOf(SyntaxTree file)
+    {
+        var path = Path.GetRelativePath(s_core, file.FilePath).Split(Path.DirectorySeparatorChar);
+        return path[0] == "Jobs" ? $"Jobs/{path[1]}" : path[0];
+    }
 }
