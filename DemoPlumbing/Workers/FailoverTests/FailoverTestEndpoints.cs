@@ -5,17 +5,17 @@ using AspireElection.Stores.Quorum;
 using AspireElection.Workers.Settings;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace AspireElection.Workers.Drills;
+namespace AspireElection.Workers.FailoverTests;
 
 /// <summary>
 /// Maps the library's admin endpoints if an admin token is configured, and adds the commands that only the demo has:
 /// killing the process, and making a quorum peer eligible.
 /// </summary>
-internal static class DrillEndpoints
+internal static class FailoverTestEndpoints
 {
     private static readonly TimeSpan MaxKillDelay = TimeSpan.FromSeconds(1);
 
-    public static void MapDrills(this WebApplication app, WorkerSettings settings)
+    public static void MapFailoverTests(this WebApplication app, WorkerSettings settings)
     {
         if (settings.AdminToken is not { } token)
             return;
@@ -27,8 +27,8 @@ internal static class DrillEndpoints
         // its traffic with the other peers.
         if (app.Services.GetService<QuorumStore>() is { } peer)
         {
-            var drill = app.Services.GetRequiredKeyedService<Drill>(settings.LockName);
-            peer.IsIsolated = () => drill.IsCut;
+            var faults = app.Services.GetRequiredKeyedService<InjectedFaults>(settings.LockName);
+            peer.IsIsolated = () => faults.IsCut;
         }
     }
 

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http.Extensions;
 namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
-/// Checks that the sender of a request has the admin token. This is the server side of the <see cref="DrillProof"/>
-/// protocol.
+/// Checks that the sender of a request has the admin token. This is the server side of the
+/// <see cref="CommandSignature"/> protocol.
 /// </summary>
 internal sealed class AdminAuthenticator(string token)
 {
@@ -21,20 +21,20 @@ internal sealed class AdminAuthenticator(string token)
 
     /// <summary>Returns whether the request has the header that authorizes read-only requests.</summary>
     public bool HasReadCode(HttpRequest request) =>
-        DrillProof.IsValidReadCode(request.Headers[DrillProof.ReadHeader], token);
+        CommandSignature.IsValidReadCode(request.Headers[CommandSignature.ReadHeader], token);
 
     /// <summary>Returns whether the admin request is signed for this node. Consumes the request's nonce.</summary>
     public bool HasSignature(HttpRequest request, CandidateId node)
     {
         if (!AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var header)
-            || header.Scheme != DrillProof.Scheme
+            || header.Scheme != CommandSignature.Scheme
             || header.Parameter?.Split(':') is not [var nonce, var signature])
         {
             return false;
         }
 
         var target = $"{node.NodeId}#{node.InstanceId}";
-        var expected = DrillProof.ComputeSignature(token, nonce, target, request.GetEncodedPathAndQuery());
+        var expected = CommandSignature.ComputeSignature(token, nonce, target, request.GetEncodedPathAndQuery());
         return _nonces.TryConsume(nonce) && FixedTimeEquals(signature, expected);
     }
 

@@ -33,7 +33,7 @@ internal static class AdminCommands
             return NotLeader;
         if (ParseDuration(duration) is not { } time)
             return InvalidDuration(duration);
-        services.GetRequiredKeyedService<Drill>(candidate.Election).Pause(time);
+        services.GetRequiredKeyedService<InjectedFaults>(candidate.Election).Pause(time);
         return Accepted(FormattableString.Invariant(
             $"pausing the renewals of term {leadership.Token} for {time.TotalSeconds:0.###} s"));
     }
@@ -43,7 +43,7 @@ internal static class AdminCommands
     {
         if (ParseDuration(duration) is not { } time)
             return InvalidDuration(duration);
-        services.GetRequiredKeyedService<Drill>(candidate.Election).Cut(time);
+        services.GetRequiredKeyedService<InjectedFaults>(candidate.Election).Cut(time);
         return Accepted(FormattableString.Invariant($"disconnecting from the store for {time.TotalSeconds:0.###} s"));
     }
 

@@ -10,7 +10,7 @@ namespace AspireElection.AspNetCore.Admin;
 /// single-use nonce, and the client responds with an HMAC of the nonce, the node's identity and the command, so a proof
 /// for one node is invalid on any other.
 /// </summary>
-internal static class DrillProof
+internal static class CommandSignature
 {
     /// <summary>
     /// The <c>Authorization</c> scheme of a signed admin command. Its parameter is the nonce and the HMAC, separated by

@@ -14,7 +14,7 @@ internal sealed class NonceStore(TimeProvider clock)
 
     public string Issue()
     {
-        var nonce = DrillProof.CreateNonce();
+        var nonce = CommandSignature.CreateNonce();
         lock (_gate)
         {
             Evict();

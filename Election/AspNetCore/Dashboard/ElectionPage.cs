@@ -1,4 +1,6 @@
-using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.Commands;
+using AspireElection.Dashboard.FailoverTests;
 using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
 using AspireElection.Dashboard.Nodes;
@@ -38,10 +40,10 @@ internal sealed class ElectionPage : IAsyncDisposable
             .AddSingleton<JobRunsReader>()
             .AddSingleton<AdminSession>()
             .AddSingleton<FormNonces>()
-            .AddSingleton<DrillList>()
+            .AddSingleton<CommandList>()
             .AddSingleton<JobCommandSender>()
-            .AddSingleton<DrillWatcher>()
-            .AddSingleton<DrillRunner>()
+            .AddSingleton<FailoverTestWatcher>()
+            .AddSingleton<FailoverTestRunner>()
             .AddSingleton<Scorecards>()
             .BuildServiceProvider();
         lifetime.ApplicationStarted.Register(() =>

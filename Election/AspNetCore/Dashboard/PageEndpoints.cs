@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Reflection;
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Components;
-using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Incidents;
 using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
@@ -34,8 +35,8 @@ internal static class PageEndpoints
         group.MapLiveUpdates(page);
         group.MapIncidentExport(page);
         group.MapPartitionLookup(page);
-        if (page.Get<PageSettings>().HasDrills)
-            group.MapDrills(page);
+        if (page.Get<PageSettings>().HasCommands)
+            group.MapCommands(page);
         return group;
     }
 

@@ -1,5 +1,6 @@
 using AspireElection.AspNetCore;
-using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Nodes;
 
 namespace AspireElection.Dashboard;
@@ -11,8 +12,8 @@ internal sealed class PageSettings
     public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts =
         "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
 
-    /// <summary>The default of <see cref="DrillTimeout"/>.</summary>
-    public static readonly TimeSpan DefaultDrillTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>The default of <see cref="CommandTimeout"/>.</summary>
+    public static readonly TimeSpan DefaultCommandTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The election names, in display order. There is at least one.</summary>
     public required IReadOnlyList<string> Elections { get; init; }
@@ -40,14 +41,14 @@ internal sealed class PageSettings
     /// </summary>
     public bool QueriesNodes => !IsEmbedded;
 
-    /// <summary>Whether the election page has a failover test section and its endpoints.</summary>
-    public bool HasDrills => IsEmbedded ? Policy is not null : !IsPublic;
+    /// <summary>Whether the election page offers commands, which include the failover tests.</summary>
+    public bool HasCommands => IsEmbedded ? Policy is not null : !IsPublic;
 
     /// <summary>The failover tests that the election page offers.</summary>
-    public IReadOnlyList<DrillKind> Drills => IsEmbedded ? [DrillKind.Resign] : DrillKind.Faults;
+    public IReadOnlyList<CommandKind> FailoverTests => IsEmbedded ? [CommandKind.Resign] : CommandKind.Faults;
 
     /// <summary>The timeout for each HTTP request of a failover test or a job command.</summary>
-    public TimeSpan DrillTimeout { get; init; } = DefaultDrillTimeout;
+    public TimeSpan CommandTimeout { get; init; } = DefaultCommandTimeout;
 
     /// <summary>
     /// Whether other machines can reach the standalone election page. If so, it has no failover tests and queries only

@@ -1,5 +1,4 @@
 using AspireElection.Jobs;
-using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
@@ -33,8 +32,6 @@ internal static class CandidateFactory
         // At build time the store and the jobs may lack their connection strings.
         if (BuildTool.IsRunning)
             return new Candidate(election, new InProcessStore(runtime.Clock), options, logger, runtime);
-        if (options.WarmUp && HasMigrations(services, election))
-            services.GetRequiredService<WarmUp>().PrepareJobRecords();
 
         var store = services.GetKeyedService<IElectionStore>(election)
             ?? throw new InvalidOperationException(
@@ -65,7 +62,4 @@ internal static class CandidateFactory
         services.GetRequiredService<ConfigurationWatcher>().Watch(candidate, controller);
         return candidate;
     }
-
-    private static bool HasMigrations(IServiceProvider services, string election) =>
-        services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(typeof(IMigrationStep), election) == true;
 }

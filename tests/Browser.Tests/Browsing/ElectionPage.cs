@@ -123,11 +123,12 @@ internal sealed class ElectionPage : IAsyncDisposable
 
 /// <summary>
 /// A state of the election page and the browser time at which it appeared. <c>Transition</c> is the newest leader
-/// change, <c>Drill</c> the newest failover test, and <c>Board</c> the full text. The property names must match
+/// change, <c>Command</c> the newest failover test, and <c>Board</c> the full text. The property names must match
 /// recorder.js.
 /// </summary>
 internal sealed record PageState(
-    long At, string Leader, long Term, string Condition, string Sentence, string Transition, string Drill, string Board)
+    long At, string Leader, long Term, string Condition, string Sentence, string Transition, string Command,
+    string Board)
 {
     /// <summary>The term that the newest leader change began, or 0 until that change is recorded.</summary>
     public long TransitionTerm { get; init; }

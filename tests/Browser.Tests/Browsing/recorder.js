@@ -13,7 +13,7 @@
       transition: text(board, ".transitions li .what"),
       transitionTerm:
         Number(board.querySelector(".transitions li:first-child .export")?.search.split("term=")[1]) || 0,
-      drill: text(board, "[data-drill]"),
+      command: text(board, "[data-drill]"),
       board: text(document, "#board"),
     };
     const last = states.at(-1);

@@ -75,10 +75,10 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
                 $"but the limit is {MaxDelay.TotalMilliseconds:0} ms");
         }
 
-        var drill = await admin.WaitForCurrentStateAsync("the result of the drill", s =>
-            s.Drill.Contains($"{after.NodeId} became leader", StringComparison.Ordinal));
-        output.WriteLine($"{run.Store}: {drill.Drill}");
-        Assert.Contains(before.NodeId, drill.Drill, StringComparison.Ordinal);
+        var result = await admin.WaitForCurrentStateAsync("the result of the failover test", s =>
+            s.Command.Contains($"{after.NodeId} became leader", StringComparison.Ordinal));
+        output.WriteLine($"{run.Store}: {result.Command}");
+        Assert.Contains(before.NodeId, result.Command, StringComparison.Ordinal);
         page.AssertNoBrowserErrors();
         admin.AssertNoBrowserErrors();
         if (!Screenshot.IsRequested || run.Store != "redis") return;

@@ -35,8 +35,8 @@ public sealed class InteractionTests(RedisRun run)
         await page.WaitForCurrentStateAsync(
             "the job request is accepted",
             s =>
-                s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) &&
-                s.Drill.Contains("accepted the job", StringComparison.Ordinal));
+                s.Command.Contains("Run now: stale-members", StringComparison.Ordinal) &&
+                s.Command.Contains("accepted the job", StringComparison.Ordinal));
         // A form can be submitted only once. Its new nonce arrives in a separate request, possibly after the result of
         // the submission is shown.
         await Wait.UntilAsync<string>("a renewed form", AspireRun.WaitTimeout, async () =>
@@ -70,10 +70,10 @@ public sealed class InteractionTests(RedisRun run)
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync();
         page.AcceptsConfirmations = false;
-        var drills = await page.Page.Locator("[data-drill]").CountAsync();
+        var commands = await page.Page.Locator("[data-drill]").CountAsync();
         await page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" }).ClickAsync();
         Assert.Contains("Kill process?", Assert.Single(page.Confirmations), StringComparison.Ordinal);
-        Assert.Equal(drills, await page.Page.Locator("[data-drill]").CountAsync());
+        Assert.Equal(commands, await page.Page.Locator("[data-drill]").CountAsync());
         Assert.Equal(leader.Term, (await run.AgreeAsync()).Single(v => v.IsLeader).Term);
     }
 

@@ -128,7 +128,7 @@ public sealed class OpenPagesTests(RedisRun run)
         await page.Page.RouteAsync("http://elsewhere.example/", r => r.FulfillAsync(new RouteFulfillOptions
         {
             ContentType = "text/html",
-            Body = $"<a href=\"{link}\">the drills</a>",
+            Body = $"<a href=\"{link}\">the commands</a>",
         }));
         await page.Page.GotoAsync("http://elsewhere.example/");
         await page.Page.GetByRole(AriaRole.Link).ClickAsync();

@@ -81,7 +81,7 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
             return namesCurrent && state.Leader == current ? null : $"while {current} leads: {state.Sentence}";
         }
 
-        var index = Array.FindIndex(Faults, fault => state.Drill.StartsWith(fault.Name, StringComparison.Ordinal));
+        var index = Array.FindIndex(Faults, fault => state.Command.StartsWith(fault.Name, StringComparison.Ordinal));
         if (index < 0)
             return $"before any fault: {state.Sentence}";
 
@@ -105,7 +105,7 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
             states.AddRange(await page.EvaluateAsync<PageState[]>("window.states.splice(0)"));
             var last = states[^1];
             var hasEnded = last.Board.Contains("Scorecard for") && !last.Board.Contains("tests completed");
-            return (hasEnded ? last : null, last.Drill);
+            return (hasEnded ? last : null, last.Command);
         });
         states.RemoveAll(state => state.At < start.At);
         foreach (var state in states.DistinctBy(state => (state.Sentence, state.Transition)))

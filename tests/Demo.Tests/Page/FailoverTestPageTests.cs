@@ -9,7 +9,7 @@ namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the authorization, targets and results of failover tests that are started from the page.</summary>
 [Suite(TestSuite.Smoke)]
-public sealed class DrillPageTests : PageTestBase
+public sealed class FailoverTestPageTests : PageTestBase
 {
     private const string ResultsCaption = " results <span class=\"count\">";
 
@@ -291,5 +291,5 @@ public sealed class DrillPageTests : PageTestBase
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
     public void Failover_test_requests_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) =>
-        Assert.Equal(allowed, NodeClient.DrillUrl(address) is not null);
+        Assert.Equal(allowed, NodeClient.CommandUrl(address) is not null);
 }

@@ -21,7 +21,7 @@ public sealed class NodeClientTests
     {
         var settings = DashboardSettings.Read(["--lock-dir", Path.GetTempPath()], _ => null, [])!;
         if (configuredSeconds is { } seconds)
-            settings = settings with { DrillTimeout = TimeSpan.FromSeconds(seconds) };
+            settings = settings with { CommandTimeout = TimeSpan.FromSeconds(seconds) };
         using var client = new NodeClient(settings.ToPageSettings());
         using var unresponsive = new TcpListener(IPAddress.Loopback, 0);
         unresponsive.Start();
@@ -36,7 +36,7 @@ public sealed class NodeClientTests
 
         // A busy machine can delay the timer by seconds, so the test checks the setting instead of an upper bound.
         var expected = TimeSpan.FromSeconds(expectedSeconds);
-        Assert.Equal(expected, settings.ToPageSettings().DrillTimeout);
+        Assert.Equal(expected, settings.ToPageSettings().CommandTimeout);
         Assert.True(times.Min() > expected - TimerTolerance, $"It waited only {times.Min()}.");
 
         async Task<TimeSpan> ElapsedAfterAsync(Task request)

@@ -5,10 +5,10 @@ namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the worker's admin endpoints for failover tests.</summary>
 [Suite(TestSuite.Smoke)]
-public sealed class DrillTests : IDisposable
+public sealed class AdminCommandTests : IDisposable
 {
     private const string Token = "a token of some length";
-    private const string Drills = "/election/leader-election-demo";
+    private const string Commands = "/election/leader-election-demo";
 
     private readonly LockFolder _folder = new();
 
@@ -51,7 +51,7 @@ public sealed class DrillTests : IDisposable
             async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "the job has run once");
         Assert.Equal(401, await leader.PostAsync(Run, null));
         Assert.Equal(202, await follower.PostAsync(Run, Token));
-        Assert.Equal(409, await follower.PostAsync($"{Drills}/jobs/migrations/pause", Token));
+        Assert.Equal(409, await follower.PostAsync($"{Commands}/jobs/migrations/pause", Token));
         Assert.Equal(404, await leader.PostAsync("/election/leader-election-demo/jobs/other/run", Token));
         Assert.Equal(202, await leader.PostAsync(Run, Token));
 
@@ -89,7 +89,7 @@ public sealed class DrillTests : IDisposable
 
         async Task<HttpStatusCode> PostAsync(string command)
         {
-            using var response = await http.PostAsync($"{Drills}/jobs/alerts/{command}", null);
+            using var response = await http.PostAsync($"{Commands}/jobs/alerts/{command}", null);
             return response.StatusCode;
         }
     }
@@ -112,13 +112,13 @@ public sealed class DrillTests : IDisposable
             [await SendWithSameNonceAsync(), await SendWithSameNonceAsync()]);
 
         Task<HttpStatusCode> SendAsync(string to, string token) =>
-            DrillProof.SendAsync(worker.Http, worker.Http.BaseAddress!, Election, Pause, to, token, default);
+            CommandSignature.SendAsync(worker.Http, worker.Http.BaseAddress!, Election, Pause, to, token, default);
 
         async Task<HttpStatusCode> SendWithSameNonceAsync()
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, Pause);
             request.Headers.Authorization =
-                new(DrillProof.Scheme, $"{nonce}:{DrillProof.ComputeSignature(Token, nonce, node, Pause)}");
+                new(CommandSignature.Scheme, $"{nonce}:{CommandSignature.ComputeSignature(Token, nonce, node, Pause)}");
             using var response = await worker.Http.SendAsync(request);
             return response.StatusCode;
         }
@@ -134,7 +134,7 @@ public sealed class DrillTests : IDisposable
     [Theory]
     [InlineData("pause")]
     [InlineData("cut")]
-    public async Task A_leader_that_cannot_renew_steps_down_before_the_failover_and_later_rejoins(string drill)
+    public async Task A_leader_that_cannot_renew_steps_down_before_the_failover_and_later_rejoins(string fault)
     {
         await using var first = await StartAsync("n1");
         await first.WaitUntilLeaderAsync();
@@ -143,9 +143,9 @@ public sealed class DrillTests : IDisposable
             async () =>
                 (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null,
             "the second worker observes the leader");
-        Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
+        Assert.Equal(fault == "pause" ? 409 : 202, await second.PostAsync($"{Commands}/{fault}?for=1ms", Token));
 
-        Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=10s", Token));
+        Assert.Equal(202, await first.PostAsync($"{Commands}/{fault}?for=10s", Token));
         await second.WaitUntilLeaderAsync();
         Assert.Equal(503, (await first.GetAsync("/leader")).Status);
         await Wait.UntilAsync(
@@ -169,7 +169,7 @@ public sealed class DrillTests : IDisposable
     {
         await using var worker =
             await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
-        Assert.Equal(status, await worker.PostAsync($"{Drills}/pause{query}", Token));
+        Assert.Equal(status, await worker.PostAsync($"{Commands}/pause{query}", Token));
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class DrillTests : IDisposable
         await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
         using var http = new HttpClient();
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{worker.Address}{Drills}/kill");
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{worker.Address}{Commands}/kill");
         request.Headers.Authorization = new("Bearer", Token);
         try
         {

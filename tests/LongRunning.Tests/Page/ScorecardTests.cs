@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Page;
 [Suite(TestSuite.Timing)]
 public sealed class ScorecardTests : PageTestBase
 {
-    protected override TimeSpan DrillTimeout => PageSettings.DefaultDrillTimeout;
+    protected override TimeSpan CommandTimeout => PageSettings.DefaultCommandTimeout;
 
     [Fact]
     public async Task Running_all_failover_tests_produces_a_scorecard_row_for_each_fault()

@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.AspNetCore.Admin;
+using AspireElection.Dashboard.Commands;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Access;
 
 /// <summary>
-/// Controls access to the failover tests. A single-use admin link issues the admin key, which the election page's
+/// Controls access to the commands. A single-use admin link issues the admin key, which the election page's
 /// script stores and each form submits. A cookie would be unsafe: cookies are not scoped by port, so the browser would
 /// send it to any other server on this machine.
 /// </summary>
@@ -68,7 +69,7 @@ internal sealed class AdminSession(PageSettings settings)
     {
         var isAdmin = settings.Policy is { } policy
             ? await PageAuthorization.SatisfiesAsync(http, policy)
-            : IsValidKey(http.Request.Headers[DrillEndpoints.KeyHeader]);
+            : IsValidKey(http.Request.Headers[CommandEndpoints.KeyHeader]);
         if (!isAdmin)
             return null;
 

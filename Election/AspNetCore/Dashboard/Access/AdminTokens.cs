@@ -1,4 +1,4 @@
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Access;
 
 /// <summary>
 /// The two admin tokens that enable failover tests. This class is not a C# record, because a record's <c>ToString</c>

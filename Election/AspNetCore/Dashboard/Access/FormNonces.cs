@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Access;
 
 /// <summary>
 /// Detects duplicate form submissions by a nonce. Without it, a double click would run a second failover test on the

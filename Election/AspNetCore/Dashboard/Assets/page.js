@@ -40,7 +40,7 @@ import { merge, parse } from "./merge.js";
     updateCounters();
     updateLeaseBars();
     loadAdminDetails();
-    if (board.dataset.targets !== formTargets) refreshDrillForms();
+    if (board.dataset.targets !== formTargets) refreshCommandForms();
   }
 
   // Called for every server-sent event, including one with an empty patch.
@@ -183,36 +183,36 @@ import { merge, parse } from "./merge.js";
     else setConnectionState("disconnected");
   }
 
-  async function initializeDrills() {
-    const drills = document.getElementById("run-a-drill");
-    if (!drills) return;
-    const issuedKey = drills.querySelector("input[name=key]")?.value;
+  async function initializeCommands() {
+    const section = document.getElementById("run-a-drill");
+    if (!section) return;
+    const issuedKey = section.querySelector("input[name=key]")?.value;
     if (issuedKey) {
       adminKey.set(issuedKey);
       if (location.pathname.endsWith("/admin")) history.replaceState(null, "", "./");
     } else if (adminKey.get()) {
-      await loadDrillForms();
+      await loadCommandForms();
       await loadAdminDetails();
     }
   }
 
-  function refreshDrillForms() {
+  function refreshCommandForms() {
     formTargets = document.getElementById("board").dataset.targets;
-    if (adminKey.get()) loadDrillForms().catch(() => { formTargets = undefined; });
+    if (adminKey.get()) loadCommandForms().catch(() => { formTargets = undefined; });
   }
 
   // The response to a visitor who has lost access has the remedy instead of the forms.
-  async function loadDrillForms() {
-    const drills = document.getElementById("run-a-drill");
-    if (!drills) return;
+  async function loadCommandForms() {
+    const section = document.getElementById("run-a-drill");
+    if (!section) return;
     const request = ++latestFormRequest;
     const response = await fetch(`drills?range=${range}`, { headers: adminHeaders() });
     const updated = parse(await response.text()).getElementById("run-a-drill");
     if (!updated || request < latestFormUpdate) return;
     latestFormUpdate = request;
-    const targets = [...drills.querySelectorAll("select[name=node]")]
+    const targets = [...section.querySelectorAll("select[name=node]")]
       .map(select => [select, select.selectedOptions[0].cloneNode(true)]);
-    merge(drills, updated);
+    merge(section, updated);
     for (const [select, chosen] of targets) reselect(select, chosen);
   }
 
@@ -239,10 +239,10 @@ import { merge, parse } from "./merge.js";
 
   setConnectionState("connecting");
   onVisibilityChange();
-  initializeDrills().catch(() => {}); // The connection banner already reports an unavailable server.
+  initializeCommands().catch(() => {}); // The connection banner already reports an unavailable server.
   document.addEventListener("visibilitychange", onVisibilityChange);
-  handleCommands(loadDrillForms);
-  adminKey.onChange(refreshDrillForms);
+  handleCommands(loadCommandForms);
+  adminKey.onChange(refreshCommandForms);
   setInterval(() => { if (!source) poll(); }, hiddenPollInterval);
   setInterval(() => {
     if (!source) return;

@@ -1,29 +1,36 @@
 using AspireElection.AspNetCore.Admin;
+using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.Components;
+using AspireElection.Dashboard.Components.Commands;
+using AspireElection.Dashboard.FailoverTests;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using Microsoft.AspNetCore.Mvc;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Commands;
 
-/// <summary>The endpoints of the failover tests: the admin link, the forms and the scorecard.</summary>
-internal static class DrillEndpoints
+/// <summary>The endpoints of job commands and failover tests: the admin link, the forms and the scorecard.</summary>
+/// <remarks>
+/// The path, the fields, and the IDs and classes in the markup say "drill". They must not change, because during a
+/// rolling update, an open page can reach a replica of another release.
+/// </remarks>
+internal static class CommandEndpoints
 {
     /// <summary>The path of the admin link.</summary>
     public const string AdminPath = "/admin";
 
-    /// <summary>The path that serves the failover test forms (GET) and accepts their submissions (POST).</summary>
+    /// <summary>The path that serves the command forms (GET) and accepts their submissions (POST).</summary>
     public const string FormPath = "/drills";
 
     /// <summary>The HTTP header in which the election page's script sends the admin key.</summary>
     public const string KeyHeader = "Election-Admin";
 
-    /// <summary>The HTML ID of the failover test results section, to which a form submission redirects.</summary>
+    /// <summary>The HTML ID of the table of results, to which a form submission redirects.</summary>
     public const string ResultsId = "drills";
 
     private const int MaxFormBytes = 16 * 1024;
 
-    public static void MapDrills(this RouteGroupBuilder group, ElectionPage page)
+    public static void MapCommands(this RouteGroupBuilder group, ElectionPage page)
     {
         if (page.Get<PageSettings>().Policy is null)
         {
@@ -39,7 +46,7 @@ internal static class DrillEndpoints
     }
 
     /// <summary>
-    /// Redeems an admin link and renders the election page with its failover test forms. The page's script then stores
+    /// Redeems an admin link and renders the election page with its command forms. The page's script then stores
     /// the admin key and removes the link's token from the address bar.
     /// </summary>
     private static Task<IResult> RedeemLinkAsync(HttpContext http, ElectionPage page)
@@ -73,11 +80,11 @@ internal static class DrillEndpoints
         var session = page.Get<AdminSession>();
         var isAdmin = await session.IsAuthorizedAsync(http, key);
         // A refusal also has the section, so that an open page replaces its buttons with the remedy.
-        return await page.RenderAsync<DrillsSection>(
+        return await page.RenderAsync<CommandsSection>(
             isAdmin ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
-            (nameof(DrillsSection.Range), RangeOf(http.Request.Query["range"])),
-            (nameof(DrillsSection.Key), isAdmin ? key : null),
-            (nameof(DrillsSection.HasAccessEnded), session.IsExpiredKey(key)));
+            (nameof(CommandsSection.Range), RangeOf(http.Request.Query["range"])),
+            (nameof(CommandsSection.Key), isAdmin ? key : null),
+            (nameof(CommandsSection.HasAccessEnded), session.IsExpiredKey(key)));
     }
 
     private static async Task<IResult> CreateLinkAsync(HttpContext http, ElectionPage page)
@@ -85,7 +92,7 @@ internal static class DrillEndpoints
         http.Response.Headers.CacheControl = "no-store";
         var session = page.Get<AdminSession>();
         var form = await http.Request.ReadFormAsync(http.RequestAborted);
-        return session.IsValidKey(form[DrillSubmission.KeyField])
+        return session.IsValidKey(form[CommandSubmission.KeyField])
             ? await page.RenderAsync<AdminLinkPage>(
                 StatusCodes.Status200OK,
                 (
@@ -98,14 +105,14 @@ internal static class DrillEndpoints
     private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page)
     {
         var form = await http.Request.ReadFormAsync(http.RequestAborted);
-        if (!await page.Get<AdminSession>().IsAuthorizedAsync(http, form[DrillSubmission.KeyField]))
+        if (!await page.Get<AdminSession>().IsAuthorizedAsync(http, form[CommandSubmission.KeyField]))
         {
             var isForged = page.Get<PageSettings>().Policy is not null && RequestOrigin.IsCrossOrigin(http.Request);
             return await RejectAsync(
                 page, isForged ? CrossOrigin : AccessDenied(page, form), StatusCodes.Status403Forbidden);
         }
 
-        var range = RangeOf(form[DrillSubmission.RangeField]);
+        var range = RangeOf(form[CommandSubmission.RangeField]);
         var returnUrl = PageLinks.LiveView(range);
         if (await ReadAsync(form, page) is not { } submission)
             return await RejectAsync(
@@ -113,7 +120,7 @@ internal static class DrillEndpoints
                 "The selected election, test, job or member no longer exists. Reload the page.",
                 StatusCodes.Status400BadRequest,
                 returnUrl);
-        var jobPage = submission.Job is { } job && form.ContainsKey(DrillSubmission.JobPageField)
+        var jobPage = submission.Job is { } job && form.ContainsKey(CommandSubmission.JobPageField)
             ? PageLinks.Job(submission.Election, job)
             : null;
         if (!submission.IsDuplicate(page.Get<FormNonces>()))
@@ -127,15 +134,15 @@ internal static class DrillEndpoints
         return IsFromScript(http) ? Results.NoContent() : new SeeOther(jobPage ?? $"{returnUrl}#{ResultsId}");
     }
 
-    private static async Task<DrillSubmission?> ReadAsync(IFormCollection form, ElectionPage page)
+    private static async Task<CommandSubmission?> ReadAsync(IFormCollection form, ElectionPage page)
     {
         var monitors = page.Get<ElectionMonitors>();
-        var submission = DrillSubmission.Read(form, monitors.Snapshots);
+        var submission = CommandSubmission.Read(form, monitors.Snapshots);
         if (submission is not null || !page.Get<PageSettings>().IsEmbedded)
             return submission;
         // The replica that rendered the form may know of a job or member that this one has not read yet.
-        await monitors.RefreshAsync(form[DrillSubmission.ElectionField]);
-        return DrillSubmission.Read(form, monitors.Snapshots);
+        await monitors.RefreshAsync(form[CommandSubmission.ElectionField]);
+        return CommandSubmission.Read(form, monitors.Snapshots);
     }
 
     /// <summary>
@@ -143,7 +150,7 @@ internal static class DrillEndpoints
     /// live updates may be served by other replicas.
     /// </summary>
     private static async Task<IResult> RunEmbeddedAsync(
-        HttpContext http, ElectionPage page, DrillSubmission submission, TimelineRange range, bool isFromJobPage)
+        HttpContext http, ElectionPage page, CommandSubmission submission, TimelineRange range, bool isFromJobPage)
     {
         var candidate = page.Get<PageSettings>().LocalCandidate!(submission.Election);
         var result = submission switch
@@ -153,7 +160,7 @@ internal static class DrillEndpoints
                     http, candidate, command, job, time, submission.PartitionKey),
             { Kind.JobCommand: { } command, Job: { } job } =>
                 await AdminJobCommands.ExecuteAsync(http, candidate, command, job, submission.PartitionKey),
-            _ when submission.Kind == DrillKind.Resign => await ResignAsync(submission, page),
+            _ when submission.Kind == CommandKind.Resign => await ResignAsync(submission, page),
             _ => new(StatusCodes.Status400BadRequest, "this page does not inject faults"),
         };
         if (!result.IsAccepted)
@@ -162,22 +169,22 @@ internal static class DrillEndpoints
                 (nameof(ErrorPage.Message), $"{submission.Kind.Title} failed: {result.Message}"),
                 (nameof(ErrorPage.ReturnUrl), PageLinks.LiveView(range)),
                 (nameof(ErrorPage.IsOutcomeUnknown), result.StatusCode == StatusCodes.Status503ServiceUnavailable));
-        if (submission.Kind == DrillKind.Resign)
+        if (submission.Kind == CommandKind.Resign)
             CommandAudit.Log(http, candidate, "resign");
         var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job);
         var link = isFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range);
         return IsFromScript(http) ? Results.Text(receipt.Text) : new SeeOther(link);
     }
 
-    private static async Task<CommandResult> ResignAsync(DrillSubmission submission, ElectionPage page)
+    private static async Task<CommandResult> ResignAsync(CommandSubmission submission, ElectionPage page)
     {
-        var started = await page.Get<DrillRunner>().RunAsync(submission);
+        var started = await page.Get<FailoverTestRunner>().RunAsync(submission);
         if (started is null)
             return new(StatusCodes.Status429TooManyRequests, TooManyCommands);
 
         // The runner returns the test as it started, and records a refusal only in the list.
-        var current = page.Get<DrillList>().All.FirstOrDefault(d => d.Number == started.Number);
-        if (current is { State: DrillState.Refused, Note: { } reason })
+        var current = page.Get<CommandList>().All.FirstOrDefault(d => d.Number == started.Number);
+        if (current is { State: CommandState.Refused, Note: { } reason })
             return new(StatusCodes.Status409Conflict, reason);
         return new(StatusCodes.Status202Accepted, "resigning");
     }
@@ -185,10 +192,15 @@ internal static class DrillEndpoints
     /// <summary>Whether the page's script submitted the form. It uses fetch and needs no redirect.</summary>
     private static bool IsFromScript(HttpContext http) => http.Request.Headers.ContainsKey(KeyHeader);
 
-    private static async Task<bool> StartAsync(DrillSubmission submission, ElectionPage page) =>
-        submission.Kind == DrillKind.RunAll
-            ? page.Get<Scorecards>() is { IsEnabled: true } cards && cards.TryStart(submission.Election)
-            : await page.Get<DrillRunner>().RunAsync(submission) is not null;
+    private static async Task<bool> StartAsync(CommandSubmission submission, ElectionPage page)
+    {
+        if (submission.Kind == CommandKind.RunAll)
+            return page.Get<Scorecards>() is { IsEnabled: true } cards && cards.TryStart(submission.Election);
+
+        return submission.Job is null
+            ? await page.Get<FailoverTestRunner>().RunAsync(submission) is not null
+            : await page.Get<JobCommandSender>().TrySendAsync(submission);
+    }
 
     private static IResult GetScorecard(HttpContext http, ElectionPage page)
     {
@@ -206,7 +218,7 @@ internal static class DrillEndpoints
 
     private static string AccessDenied(ElectionPage page, IFormCollection form)
     {
-        if (page.Get<AdminSession>().IsExpiredKey(form[DrillSubmission.KeyField]))
+        if (page.Get<AdminSession>().IsExpiredKey(form[CommandSubmission.KeyField]))
             return AdminSession.AccessHasEnded;
 
         return page.Get<PageSettings>().IsEmbedded
@@ -227,7 +239,7 @@ internal static class DrillEndpoints
             status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), returnUrl));
 
     /// <summary>
-    /// A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the failover test.
+    /// A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the command.
     /// </summary>
     private sealed class SeeOther(string location) : IResult
     {

@@ -1,13 +1,13 @@
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Commands;
 
 /// <summary>
 /// Confirms a command that an embedded page accepted. It travels in the address of the redirect, because the next
 /// request may reach another replica.
 /// </summary>
-internal sealed record CommandReceipt(string Election, DrillKind Kind, string? Job)
+internal sealed record CommandReceipt(string Election, CommandKind Kind, string? Job)
 {
     private const string KindField = "accepted";
 
@@ -17,11 +17,11 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
         {
             if (Job is null)
                 return $"The leader of {Election} accepted the request to resign.";
-            if (Kind == DrillKind.RunPartition)
+            if (Kind == CommandKind.RunPartition)
                 return $"The request to run one partition of {Job} was accepted.";
-            if (Kind == DrillKind.RunOccurrence)
+            if (Kind == CommandKind.RunOccurrence)
                 return $"The request to run an occurrence of {Job} was accepted.";
-            if (Kind == DrillKind.Dismiss)
+            if (Kind == CommandKind.Dismiss)
                 return $"The request to dismiss an occurrence of {Job} was accepted.";
             return $"The request to {Kind.JobCommand} {Job} was accepted.";
         }
@@ -34,8 +34,8 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
     public static async Task<CommandReceipt?> ReadAsync(HttpContext http, ElectionMonitors monitors)
     {
         var query = http.Request.Query;
-        var kind = DrillKind.JobCommands.Append(DrillKind.Resign).FirstOrDefault(k => k.Name == query[KindField]);
-        var election = monitors.Snapshots.FirstOrDefault(s => s.Election == query[DrillSubmission.ElectionField])
+        var kind = CommandKind.JobCommands.Append(CommandKind.Resign).FirstOrDefault(k => k.Name == query[KindField]);
+        var election = monitors.Snapshots.FirstOrDefault(s => s.Election == query[CommandSubmission.ElectionField])
             ?.Election;
         if (kind is null || election is null)
             return null;
@@ -43,7 +43,7 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
         await monitors.RefreshAsync(election);
         if (kind.JobCommand is null)
             return new(election, kind, null);
-        var job = (string?)query[DrillSubmission.JobField];
+        var job = (string?)query[CommandSubmission.JobField];
         return monitors.SnapshotOf(election).HasJob(job) ? new(election, kind, job) : null;
     }
 
@@ -53,6 +53,6 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
     /// <summary>Returns the link to the live view with this receipt.</summary>
     public string ToLink(TimelineRange range) =>
         $"./?range={range.Name}&{KindField}={Kind.Name}" +
-        $"&{DrillSubmission.ElectionField}={Uri.EscapeDataString(Election)}" +
-        (Job is null ? "" : $"&{DrillSubmission.JobField}={Uri.EscapeDataString(Job)}");
+        $"&{CommandSubmission.ElectionField}={Uri.EscapeDataString(Election)}" +
+        (Job is null ? "" : $"&{CommandSubmission.JobField}={Uri.EscapeDataString(Job)}");
 }

@@ -1,29 +1,29 @@
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Commands;
 
-/// <summary>An immutable record of a failover test and its result.</summary>
-internal sealed record DrillRun
+/// <summary>An immutable record of a command and its result.</summary>
+internal sealed record CommandRun
 {
-    /// <summary>The failover test's sequence number, starting at 1 in each process.</summary>
+    /// <summary>The command's sequence number, starting at 1 in each process.</summary>
     public int Number { get; init; }
 
     public required DateTimeOffset StartedAt { get; init; }
 
     public required string Election { get; init; }
 
-    public required DrillKind Kind { get; init; }
+    public required CommandKind Kind { get; init; }
 
-    /// <summary>The job that the command applies to, or null if the failover test injects a fault.</summary>
+    /// <summary>The job that the command applies to, or null for a failover test.</summary>
     public string? Job { get; init; }
 
     public string? PartitionKey { get; init; }
 
-    /// <inheritdoc cref="DrillSubmission.ScheduledTime"/>
+    /// <inheritdoc cref="CommandSubmission.ScheduledTime"/>
     public string? ScheduledTime { get; init; }
 
     /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }
 
-    /// <summary>The node that the failover test targets, or null if there was none.</summary>
+    /// <summary>The node that the command targets, or null if there was none.</summary>
     public string? Node { get; init; }
 
     /// <summary>The newest known term when the failover test started, or 0.</summary>
@@ -41,25 +41,25 @@ internal sealed record DrillRun
     /// <summary>The scorecard's upper bound of the leaderless time, or null until it is measured.</summary>
     public TimeSpan? PolledGap { get; init; }
 
-    public DrillState State { get; init; } = DrillState.Asked;
+    public CommandState State { get; init; } = CommandState.Asked;
+
+    public bool IsRunning => State is CommandState.Asked or CommandState.Watched;
 
     /// <summary>The leader that was elected because of the failover test, or null.</summary>
     public Leader? NextLeader { get; init; }
 
-    /// <summary>A one-line description of the failover test's result, unless the result is a new leader.</summary>
+    /// <summary>A one-line description of the command's result, unless the result is a new leader.</summary>
     public string? Note { get; init; }
 }
 
-/// <summary>
-/// The progress of a failover test. The enum member names are rendered in the <c>data-state</c> attribute.
-/// </summary>
-internal enum DrillState
+/// <summary>The progress of a command. The member names are rendered in the <c>data-state</c> attribute.</summary>
+internal enum CommandState
 {
-    /// <summary>The failover test request is being sent to the target node.</summary>
+    /// <summary>The command is being sent to the target node.</summary>
     Asked,
 
     /// <summary>
-    /// The node accepted the failover test request, or may have, and the election page is waiting for a new term.
+    /// The node accepted the failover test, or may have, and the election page is waiting for a new term.
     /// </summary>
     Watched,
 
@@ -72,6 +72,6 @@ internal enum DrillState
     /// <summary>A node accepted the job command.</summary>
     Obeyed,
 
-    /// <summary>The failover test request was not sent, or the target node did not accept it.</summary>
+    /// <summary>The command was not sent, or the target node did not accept it.</summary>
     Refused,
 }

@@ -1,25 +1,26 @@
 using System.Globalization;
 using AspireElection.AspNetCore.Admin;
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.FailoverTests;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Commands;
 
-/// <summary>A validated submission of the failover test form.</summary>
-/// <param name="Election">The election to test, which is one that the election page shows.</param>
-/// <param name="Kind">The failover test or command to run.</param>
+/// <summary>A validated submission of the command form.</summary>
+/// <param name="Election">The election, which is one that the election page shows.</param>
+/// <param name="Kind">The failover test or job command.</param>
 /// <param name="Node">The target node, or null for the current leader.</param>
 /// <param name="Duration">The duration of the fault, if this kind of failover test has one.</param>
 /// <param name="Nonce">The form's nonce, which identifies a duplicate submission.</param>
-/// <param name="Job">The job that the command applies to, or null if the failover test injects a fault.</param>
-internal sealed record DrillSubmission(
-    string Election, DrillKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
+/// <param name="Job">The job that the command applies to, or null for a failover test.</param>
+internal sealed record CommandSubmission(
+    string Election, CommandKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
 {
-    /// <summary>The names of the fields of the failover test form.</summary>
-    public const string KeyField = "key", ElectionField =
-        "election", KindField = "drill", NodeField = "node", JobField = "job", DurationField = "for", NonceField =
-            "number", RangeField = "range";
+    /// <summary>The names of the fields of the command form.</summary>
+    public const string KeyField = "key", ElectionField = "election", KindField = "drill", NodeField = "node",
+        JobField = "job", DurationField = "for", NonceField = "number", RangeField = "range";
 
     /// <summary>The field that only the form of a job's page has, so that the response leads back there.</summary>
     public const string JobPageField = "from-job";
@@ -35,7 +36,7 @@ internal sealed record DrillSubmission(
     /// <summary>The occurrence, as the admin API takes it, or null for another command.</summary>
     public string? ScheduledTime { get; init; }
 
-    /// <inheritdoc cref="DrillRun.IsPolled"/>
+    /// <inheritdoc cref="CommandRun.IsPolled"/>
     public bool IsPolled { get; init; }
 
     /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
@@ -57,28 +58,41 @@ internal sealed record DrillSubmission(
     /// <summary>Identifies a partition in a form, which would alter some keys. Its index can change.</summary>
     public static string IdOf(string job, string key) => $"{job}/{RunRequest.Hash(key)}";
 
+    /// <summary>Creates the entry of the <see cref="CommandList"/> for a command that is about to be sent.</summary>
+    public CommandRun ToRun(DateTimeOffset now) => new()
+    {
+        StartedAt = now,
+        Election = Election,
+        Kind = Kind,
+        Duration = Duration,
+        Job = Job,
+        PartitionKey = PartitionKey,
+        ScheduledTime = ScheduledTime,
+        IsPolled = IsPolled,
+    };
+
     /// <summary>
     /// Records the submission, and returns whether it repeats an earlier one. Pausing and resuming are idempotent and
     /// never count as duplicates, so they also work from a page that the browser restored from its history.
     /// </summary>
     public bool IsDuplicate(FormNonces nonces) =>
-        Kind != DrillKind.PauseJob && Kind != DrillKind.ResumeJob && !nonces.TryUse(Nonce + Subject);
+        Kind != CommandKind.PauseJob && Kind != CommandKind.ResumeJob && !nonces.TryUse(Nonce + Subject);
 
     /// <summary>
-    /// Parses the failover test form. Returns null if it is invalid or the selected member has left the election.
+    /// Parses the command form. Returns null if it is invalid or the selected member has left the election.
     /// </summary>
-    public static DrillSubmission? Read(IFormCollection form, IReadOnlyList<MonitorSnapshot> snapshots)
+    public static CommandSubmission? Read(IFormCollection form, IReadOnlyList<MonitorSnapshot> snapshots)
     {
         var snapshot = snapshots.FirstOrDefault(p => p.Election == form[ElectionField]);
         // A button submits only one field, so a job's button has the command as its name and the job as its value.
-        var button = DrillKind.JobCommands.FirstOrDefault(k => form.ContainsKey(k.Name));
+        var button = CommandKind.JobCommands.FirstOrDefault(k => form.ContainsKey(k.Name));
         var jobName = (string?)form[button?.Name ?? JobField];
-        var kind = button ?? DrillKind.Faults.Concat(DrillKind.JobCommands).Append(DrillKind.RunAll)
+        var kind = button ?? CommandKind.Faults.Concat(CommandKind.JobCommands).Append(CommandKind.RunAll)
             .FirstOrDefault(k => k.Name == form[KindField]);
         var nonce = (string?)form[NonceField];
         if (snapshot is null || kind is null || nonce is null || !FormNonces.IsWellFormed(nonce))
             return null;
-        if (kind == DrillKind.RunPartition)
+        if (kind == CommandKind.RunPartition)
         {
             var map = snapshot.Partitioned.FirstOrDefault(work => work.Name == jobName?.Split('/')[0])?.Map;
             return map?.Partitions.FirstOrDefault(each => IdOf(map.Service, each.Key) == jobName) is { } partition
@@ -86,7 +100,7 @@ internal sealed record DrillSubmission(
                 : null;
         }
 
-        if (kind == DrillKind.RunOccurrence)
+        if (kind == CommandKind.RunOccurrence)
         {
             // The command itself refuses a wrong time or key, and its message says what is wrong.
             return snapshot.HasJob(jobName)
@@ -98,7 +112,7 @@ internal sealed record DrillSubmission(
                 : null;
         }
 
-        if (kind == DrillKind.RetryJob || kind == DrillKind.Dismiss)
+        if (kind == CommandKind.RetryJob || kind == CommandKind.Dismiss)
         {
             return jobName?.Split('/') is [var job, var time] && snapshot.HasJob(job) &&
                 AdminJobCommands.ParseTime(time) is not null
@@ -112,14 +126,14 @@ internal sealed record DrillSubmission(
         if (kind.HasDuration)
         {
             if (!int.TryParse(form[DurationField], NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) ||
-                !DrillKind.Seconds.Contains(seconds))
+                !CommandKind.Seconds.Contains(seconds))
                 return null;
             length = TimeSpan.FromSeconds(seconds);
         }
 
         if (form[NodeField] == CurrentLeader)
             return new(snapshot.Election, kind, null, length, nonce);
-        var member = DrillTargets.Find(snapshot, form[NodeField]);
+        var member = FailoverTestTargets.Find(snapshot, form[NodeField]);
         return member is null ? null : new(snapshot.Election, kind, member.Id, length, nonce);
     }
 }

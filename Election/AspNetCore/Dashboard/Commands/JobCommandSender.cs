@@ -4,25 +4,41 @@ using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.Commands;
 
 /// <summary>Sends a job command from the standalone election page to the first worker that can take it.</summary>
 internal sealed class JobCommandSender(
-    PageSettings settings, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
+    PageSettings settings,
+    ElectionMonitors monitors,
+    CommandList list,
+    NodeClient nodes,
+    TimeProvider clock,
+    IHostApplicationLifetime lifetime)
 {
     private const int MaxAttempts = 5;
 
-    /// <summary>Returns the command with its target and result.</summary>
-    public async Task<DrillRun> SendAsync(DrillRun command, MonitorSnapshot snapshot)
+    /// <summary>Sends the command and lists its result. Returns false if too many commands are running.</summary>
+    public async Task<bool> TrySendAsync(CommandSubmission submission)
     {
-        DrillRun? firstRefusal = null;
+        var snapshot = monitors.SnapshotOf(submission.Election);
+        if (list.TryAdd(submission.ToRun(clock.GetUtcNow()) with { Node = snapshot.Leader?.NodeId }) is not { } command)
+            return false;
+
+        list.Replace(await SendAsync(command, snapshot));
+        return true;
+    }
+
+    /// <summary>Returns the command with its target and result.</summary>
+    private async Task<CommandRun> SendAsync(CommandRun command, MonitorSnapshot snapshot)
+    {
+        CommandRun? firstRefusal = null;
         foreach (var (node, address) in Targets(snapshot))
         {
             var (error, tryNext) = await SendAsync(command, node, address);
             var result = command with
             {
                 Node = node.NodeId,
-                State = error is null ? DrillState.Obeyed : DrillState.Refused,
+                State = error is null ? CommandState.Obeyed : CommandState.Refused,
                 Note = error ?? $"{node.NodeId} accepted the job command; the job's page shows the outcome",
             };
             if (!tryNext)
@@ -30,10 +46,10 @@ internal sealed class JobCommandSender(
             firstRefusal ??= result;
         }
 
-        return firstRefusal ?? command with { State = DrillState.Refused, Note = "not sent: no worker is running" };
+        return firstRefusal ?? command with { State = CommandState.Refused, Note = "not sent: no worker is running" };
     }
 
-    private static string RouteOf(DrillRun command) => command switch
+    private static string RouteOf(CommandRun command) => command switch
     {
         { PartitionKey: { } key, ScheduledTime: { } time } =>
             $"{OperatorCommand.PartitionPrefix}{command.Kind.JobCommand}" +
@@ -62,10 +78,10 @@ internal sealed class JobCommandSender(
     /// Returns an error, or null if the worker accepted the command. Another worker is tried only if this one certainly
     /// did not store the command, so that a job does not run twice.
     /// </summary>
-    private async Task<(string? Error, bool TryNext)> SendAsync(DrillRun command, CandidateId node, string? address)
+    private async Task<(string? Error, bool TryNext)> SendAsync(CommandRun command, CandidateId node, string? address)
     {
         var stopping = lifetime.ApplicationStopping;
-        if (NodeClient.DrillUrl(address) is not { } baseUrl)
+        if (NodeClient.CommandUrl(address) is not { } baseUrl)
             return ($"not sent: {NodeErrors.NotLoopback(address)}", true);
         if (await nodes.VerifyAsync(baseUrl, command.Election, node, stopping) is { } error)
             return ($"not sent: {error}", true);
@@ -77,13 +93,13 @@ internal sealed class JobCommandSender(
             return status switch
             {
                 HttpStatusCode.Accepted => (null, false),
-                HttpStatusCode.Conflict when command.Kind == DrillKind.CancelJob =>
+                HttpStatusCode.Conflict when command.Kind == CommandKind.CancelJob =>
                     ("rejected: nothing that can be canceled is running or waiting for a retry (409)", false),
-                HttpStatusCode.Conflict when command.Kind == DrillKind.RetryJob =>
+                HttpStatusCode.Conflict when command.Kind == CommandKind.RetryJob =>
                     ("rejected: the run is no longer unfinished, or the job is disabled (409)", false),
-                HttpStatusCode.Conflict when command.Kind == DrillKind.Dismiss =>
+                HttpStatusCode.Conflict when command.Kind == CommandKind.Dismiss =>
                     ("rejected: the run is no longer unfinished, or is still being attempted (409)", false),
-                HttpStatusCode.BadRequest when command.Kind == DrillKind.RunOccurrence =>
+                HttpStatusCode.BadRequest when command.Kind == CommandKind.RunOccurrence =>
                     ("rejected: the time is not a past occurrence of the job's schedule (400)", false),
                 HttpStatusCode.NotFound when command is { PartitionKey: not null, ScheduledTime: not null } =>
                     ("rejected: the job has no such key, or the node runs an older version (404)", true),

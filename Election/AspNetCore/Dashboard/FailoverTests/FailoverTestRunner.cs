@@ -1,17 +1,17 @@
 using System.Net;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.FailoverTests;
 
 /// <summary>Sends a failover test to its target node and records the leader change that follows.</summary>
-internal sealed class DrillRunner(
+internal sealed class FailoverTestRunner(
     PageSettings settings,
     ElectionMonitors monitors,
-    DrillList list,
-    DrillWatcher watcher,
+    CommandList list,
+    FailoverTestWatcher watcher,
     NodeClient nodes,
-    JobCommandSender jobCommands,
     TimeProvider clock,
     IHostApplicationLifetime lifetime)
 {
@@ -22,7 +22,7 @@ internal sealed class DrillRunner(
     /// Starts a failover test and completes when the target node responds; the election is then monitored in the
     /// background. Returns null if too many failover tests are running.
     /// </summary>
-    public async Task<DrillRun?> RunAsync(DrillSubmission submission)
+    public async Task<CommandRun?> RunAsync(CommandSubmission submission)
     {
         var snapshot = monitors.SnapshotOf(submission.Election);
         var leader = snapshot.Leader;
@@ -30,46 +30,36 @@ internal sealed class DrillRunner(
         var target = FindTarget(submission, snapshot);
         var previous = leader ?? snapshot.Vacancy?.PreviousLeader;
         var isLeader = leader is not null && target?.Id == new CandidateId(leader.NodeId, leader.Incarnation);
-        if (list.TryAdd(new DrillRun
+        if (list.TryAdd(submission.ToRun(clock.GetUtcNow()) with
         {
-            StartedAt = clock.GetUtcNow(),
-            Election = submission.Election,
-            Kind = submission.Kind,
-            Duration = submission.Duration,
-            Job = submission.Job,
-            PartitionKey = submission.PartitionKey,
-            ScheduledTime = submission.ScheduledTime,
             Node = target?.Id.NodeId,
             PreviousTerm = previous?.Term ?? 0,
             PreviousLeader = leader?.NodeId,
-            TargetsLeader = isLeader && submission.Job is null,
-            IsPolled = submission.IsPolled,
-        }) is not { } drill)
+            TargetsLeader = isLeader,
+        }) is not { } test)
         {
             return null;
         }
 
-        if (submission.Job is not null)
-            list.Replace(await jobCommands.SendAsync(drill, snapshot));
-        else if (target is not var (node, address))
+        if (target is not var (node, address))
             MarkRejected(
-                drill, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
+                test, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
         else if (settings.LocalCandidate?.Invoke(submission.Election) is { } localNode)
-            await RunLocallyAsync(drill, localNode, node, leaseDuration);
-        else if (NodeClient.DrillUrl(address) is not { } baseUrl)
-            MarkRejected(drill, $"not sent: {NodeErrors.NotLoopback(address)}");
-        else if (await nodes.VerifyAsync(baseUrl, drill.Election, node, lifetime.ApplicationStopping) is { } error)
-            MarkRejected(drill, $"not sent: {error}");
+            await RunLocallyAsync(test, localNode, node, leaseDuration);
+        else if (NodeClient.CommandUrl(address) is not { } baseUrl)
+            MarkRejected(test, $"not sent: {NodeErrors.NotLoopback(address)}");
+        else if (await nodes.VerifyAsync(baseUrl, test.Election, node, lifetime.ApplicationStopping) is { } error)
+            MarkRejected(test, $"not sent: {error}");
         else
-            await InjectFaultAsync(drill, command => SendCommandAsync(baseUrl, drill, command, node), leaseDuration);
-        return drill;
+            await InjectFaultAsync(test, command => SendCommandAsync(baseUrl, test, command, node), leaseDuration);
+        return test;
     }
 
     /// <summary>
     /// Returns the selected member, or the leader if none is selected. Returns null if that member has left or there is
     /// no leader.
     /// </summary>
-    private static Target? FindTarget(DrillSubmission submission, MonitorSnapshot snapshot)
+    private static Target? FindTarget(CommandSubmission submission, MonitorSnapshot snapshot)
     {
         if (submission.Node is { } selected)
         {
@@ -86,17 +76,17 @@ internal sealed class DrillRunner(
     /// Runs a failover test on the local node. An election page that is embedded in an application controls no other
     /// node.
     /// </summary>
-    private async Task RunLocallyAsync(DrillRun drill, Candidate localNode, CandidateId node, TimeSpan leaseDuration)
+    private async Task RunLocallyAsync(CommandRun test, Candidate localNode, CandidateId node, TimeSpan leaseDuration)
     {
         if (localNode.Id != node)
             MarkRejected(
-                drill,
+                test,
                 $"not sent: the request reached {localNode.Id.NodeId}, which controls only itself; " +
                 $"open the election page of {node.NodeId}, or try again if a load balancer selects the node");
         else if (localNode.IsLeader)
-            await InjectFaultAsync(drill, _ => ResignAsync(localNode), leaseDuration);
+            await InjectFaultAsync(test, _ => ResignAsync(localNode), leaseDuration);
         else
-            MarkRejected(drill, "rejected: the node is not the leader");
+            MarkRejected(test, "rejected: the node is not the leader");
     }
 
     private static Task<string?> ResignAsync(Candidate localNode)
@@ -108,55 +98,55 @@ internal sealed class DrillRunner(
     }
 
     /// <summary>Sends a node the command that injects a fault, and starts waiting for the next term.</summary>
-    /// <param name="drill">The failover test to run.</param>
+    /// <param name="test">The failover test to run.</param>
     /// <param name="send">Sends the admin command. Returns an error, or null if the node accepted it.</param>
     /// <param name="leaseDuration">The lease duration of the election.</param>
-    private async Task InjectFaultAsync(DrillRun drill, Func<string, Task<string?>> send, TimeSpan leaseDuration)
+    private async Task InjectFaultAsync(CommandRun test, Func<string, Task<string?>> send, TimeSpan leaseDuration)
     {
         leaseDuration = leaseDuration < MinLeaseDuration ? MinLeaseDuration : leaseDuration;
-        var failoverTime = drill.TargetsLeader ? 2 * leaseDuration : TimeSpan.Zero;
-        var timeout = (drill.Duration ?? TimeSpan.Zero) + failoverTime + TimeoutMargin;
-        var path = drill.Kind.Name;
-        if (drill.Duration is { } length)
+        var failoverTime = test.TargetsLeader ? 2 * leaseDuration : TimeSpan.Zero;
+        var timeout = (test.Duration ?? TimeSpan.Zero) + failoverTime + TimeoutMargin;
+        var path = test.Kind.Name;
+        if (test.Duration is { } length)
             path += $"?for={(int)length.TotalSeconds}s";
 
         // Start monitoring the election before sending the fault, because the next leader may be elected before the
         // node's response arrives.
         using var rejected = new CancellationTokenSource();
-        var nextTerm = watcher.WaitForResultAsync(drill, timeout, rejected.Token);
+        var nextTerm = watcher.WaitForResultAsync(test, timeout, rejected.Token);
         var error = await send(path);
         if (error is null)
         {
-            list.Replace(drill with { State = DrillState.Watched });
+            list.Replace(test with { State = CommandState.Watched });
             _ = PublishResultAsync(nextTerm);
             return;
         }
 
         await rejected.CancelAsync();
         await nextTerm;
-        MarkRejected(drill, error);
+        MarkRejected(test, error);
 
         // The result is published only after the node has responded, so a rejected failover test never shows a leader
         // change.
-        async Task PublishResultAsync(Task<DrillRun> end) => list.Replace(await end);
+        async Task PublishResultAsync(Task<CommandRun> end) => list.Replace(await end);
     }
 
     /// <summary>
     /// Sends a command to a worker and returns an error, or null if the worker accepted it or may have. A killed worker
     /// can exit before it responds.
     /// </summary>
-    private async Task<string?> SendCommandAsync(Uri baseUrl, DrillRun drill, string command, CandidateId node)
+    private async Task<string?> SendCommandAsync(Uri baseUrl, CommandRun test, string command, CandidateId node)
     {
         try
         {
             var status = await nodes.SendCommandAsync(
-                baseUrl, drill.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping);
+                baseUrl, test.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping);
             if (status != HttpStatusCode.Accepted)
                 return NodeErrors.Rejection(status);
 
             // A worker kills itself as soon as its response has been received.
-            if (drill.TargetsLeader && drill.Kind == DrillKind.Kill)
-                monitors.RecordKill(drill.Election, drill.PreviousTerm);
+            if (test.TargetsLeader && test.Kind == CommandKind.Kill)
+                monitors.RecordKill(test.Election, test.PreviousTerm);
 
             return null;
         }
@@ -164,7 +154,7 @@ internal sealed class DrillRunner(
         {
             return NodeErrors.Describe(exception, baseUrl);
         }
-        catch (HttpRequestException exception) when (drill.Kind != DrillKind.Kill)
+        catch (HttpRequestException exception) when (test.Kind != CommandKind.Kill)
         {
             return $"{NodeErrors.Describe(exception, baseUrl)}; the request may still have run";
         }
@@ -174,8 +164,8 @@ internal sealed class DrillRunner(
         }
     }
 
-    private void MarkRejected(DrillRun drill, string reason) =>
-        list.Replace(drill with { State = DrillState.Refused, Note = reason });
+    private void MarkRejected(CommandRun test, string reason) =>
+        list.Replace(test with { State = CommandState.Refused, Note = reason });
 
     private readonly record struct Target(CandidateId Id, string? Address);
 }

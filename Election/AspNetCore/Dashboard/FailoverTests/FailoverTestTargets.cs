@@ -1,10 +1,10 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.FailoverTests;
 
 /// <summary>The members that an admin can select as the target of a failover test.</summary>
-internal static class DrillTargets
+internal static class FailoverTestTargets
 {
     private const int MaxListed = 200;
 

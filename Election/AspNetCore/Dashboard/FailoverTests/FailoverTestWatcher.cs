@@ -1,17 +1,19 @@
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Timing;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.FailoverTests;
 
 /// <summary>
 /// Waits for the result of a failover test. A leader change is credited to at most one test: the last one that the
 /// previous leader has accepted.
 /// </summary>
-internal sealed class DrillWatcher(
-    ElectionMonitors monitors, DrillList list, TimeProvider clock, IHostApplicationLifetime lifetime)
+internal sealed class FailoverTestWatcher(
+    ElectionMonitors monitors, CommandList list, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
     /// <summary>Returns the failover test with its result, or unchanged if it is rejected or the host stops.</summary>
-    public async Task<DrillRun> WaitForResultAsync(DrillRun drill, TimeSpan timeout, CancellationToken rejected)
+    public async Task<CommandRun> WaitForResultAsync(CommandRun test, TimeSpan timeout, CancellationToken rejected)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(rejected, lifetime.ApplicationStopping);
         var sentAt = clock.GetTimestamp();
@@ -20,56 +22,57 @@ internal sealed class DrillWatcher(
             while (true)
             {
                 var change = monitors.Changed.Next;
-                var snapshot = monitors.SnapshotOf(drill.Election);
+                var snapshot = monitors.SnapshotOf(test.Election);
                 var elapsed = clock.GetElapsedTime(sentAt);
-                if (snapshot.Leader is { } leader && leader.Term > drill.PreviousTerm)
-                    return await AttributeAsync(drill, leader, end.Token);
+                if (snapshot.Leader is { } leader && leader.Term > test.PreviousTerm)
+                    return await AttributeAsync(test, leader, end.Token);
 
                 if (elapsed >= timeout)
-                    return Unchanged(drill, DescribeTimeout(snapshot, drill, elapsed));
+                    return Unchanged(test, DescribeTimeout(snapshot, test, elapsed));
 
-                await ChangeSignal.WaitAsync(change, timeout - elapsed, end.Token);
+                await change.CompletesWithinAsync(timeout - elapsed, clock, end.Token);
+                end.Token.ThrowIfCancellationRequested();
             }
         }
         catch (OperationCanceledException)
         {
-            return drill;
+            return test;
         }
     }
 
-    private async Task<DrillRun> AttributeAsync(DrillRun drill, Leader next, CancellationToken cancellationToken)
+    private async Task<CommandRun> AttributeAsync(CommandRun test, Leader next, CancellationToken cancellationToken)
     {
-        if (!drill.TargetsLeader)
-            return Unchanged(drill, $"{drill.Node} was not the leader; {next.NodeId} has been elected since");
+        if (!test.TargetsLeader)
+            return Unchanged(test, $"{test.Node} was not the leader; {next.NodeId} has been elected since");
 
         while (true)
         {
             var change = monitors.Changed.Next;
-            var later = list.All.Where(other => IsLaterTestOfSameTerm(other, drill)).ToList();
-            if (later.TrueForAll(other => other.State == DrillState.Refused))
-                return drill with { State = DrillState.Changed, NextLeader = next };
+            var later = list.All.Where(other => IsLaterTestOfSameTerm(other, test)).ToList();
+            if (later.TrueForAll(other => other.State == CommandState.Refused))
+                return test with { State = CommandState.Changed, NextLeader = next };
 
-            if (later.Exists(other => other.State is not (DrillState.Asked or DrillState.Refused)))
-                return Unchanged(drill, "no leader change before the next test");
+            if (later.Exists(other => other.State is not (CommandState.Asked or CommandState.Refused)))
+                return Unchanged(test, "no leader change before the next test");
 
             // The next leader can be elected before the later test has its response, which has a timeout.
             await change.WaitAsync(cancellationToken);
         }
     }
 
-    private static bool IsLaterTestOfSameTerm(DrillRun other, DrillRun drill) =>
-        other.TargetsLeader && other.Number > drill.Number &&
-        other.Election == drill.Election && other.PreviousTerm == drill.PreviousTerm;
+    private static bool IsLaterTestOfSameTerm(CommandRun other, CommandRun test) =>
+        other.TargetsLeader && other.Number > test.Number &&
+        other.Election == test.Election && other.PreviousTerm == test.PreviousTerm;
 
-    private static DrillRun Unchanged(DrillRun drill, string note) =>
-        drill with { State = DrillState.Unchanged, Note = note };
+    private static CommandRun Unchanged(CommandRun test, string note) =>
+        test with { State = CommandState.Unchanged, Note = note };
 
-    private static string DescribeTimeout(MonitorSnapshot snapshot, DrillRun drill, TimeSpan elapsed) =>
+    private static string DescribeTimeout(MonitorSnapshot snapshot, CommandRun test, TimeSpan elapsed) =>
         snapshot switch
         {
             { Outage: not null } => "unknown: the election page cannot reach the store",
             { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
-            _ when drill.PreviousLeader is null => "there is still no leader",
+            _ when test.PreviousLeader is null => "there is still no leader",
             _ => $"no leader after {DisplayFormat.Duration(elapsed)}",
         };
 }

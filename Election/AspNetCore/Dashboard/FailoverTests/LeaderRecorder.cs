@@ -1,7 +1,7 @@
 using System.Text.Json;
 using AspireElection.Dashboard.Nodes;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.FailoverTests;
 
 /// <summary>
 /// Polls every node of an election to record when each one was the leader. Only intervals of proven leadership count: a

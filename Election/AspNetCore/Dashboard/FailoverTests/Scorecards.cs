@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
 
-namespace AspireElection.Dashboard.Drills;
+namespace AspireElection.Dashboard.FailoverTests;
 
 /// <summary>
 /// Runs every failover test against the leader of an election in sequence and keeps the results as a scorecard.
@@ -11,8 +13,8 @@ namespace AspireElection.Dashboard.Drills;
 internal sealed class Scorecards(
     PageSettings settings,
     ElectionMonitors monitors,
-    DrillList list,
-    DrillRunner runner,
+    CommandList list,
+    FailoverTestRunner runner,
     NodeClient nodes,
     TimeProvider clock,
     IHostApplicationLifetime lifetime)
@@ -84,7 +86,7 @@ internal sealed class Scorecards(
             // Node addresses accumulate across the failover tests: a faulted node may drop off the member list and
             // still become the leader.
             var baseUrls = new HashSet<Uri>();
-            foreach (var kind in DrillKind.Faults)
+            foreach (var kind in CommandKind.Faults)
             {
                 await WaitUntilStableAsync(election);
                 card = card with { Rows = [.. card.Rows, await RunFaultAsync(election, kind, baseUrls)] };
@@ -123,13 +125,13 @@ internal sealed class Scorecards(
         }
     }
 
-    private async Task<ScoreRow> RunFaultAsync(string election, DrillKind kind, HashSet<Uri> baseUrls)
+    private async Task<ScoreRow> RunFaultAsync(string election, CommandKind kind, HashSet<Uri> baseUrls)
     {
         var snapshot = monitors.SnapshotOf(election);
         // The injected fault must outlast the lease duration, or the leader might keep its lease.
-        var seconds =
-            DrillKind.Seconds.FirstOrDefault(s => s > snapshot.LeaseDuration.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
-        baseUrls.UnionWith(snapshot.Members.Select(m => NodeClient.DrillUrl(m.Address)).OfType<Uri>());
+        var seconds = CommandKind.Seconds.FirstOrDefault(
+            s => s > snapshot.LeaseDuration.TotalSeconds * 1.5, CommandKind.Seconds[^1]);
+        baseUrls.UnionWith(snapshot.Members.Select(m => NodeClient.CommandUrl(m.Address)).OfType<Uri>());
         var recorder = new LeaderRecorder(election, [.. baseUrls], nodes, clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var recording = recorder.RunAsync(stop.Token);
@@ -141,22 +143,18 @@ internal sealed class Scorecards(
             await WaitUntilStableAsync(election);
             TimeSpan? duration = kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null;
             var submitted = await runner.RunAsync(
-                new DrillSubmission(election, kind, null, duration, FormNonces.Create()) { IsPolled = true });
-            DrillRun? drill;
-            while ((drill = list.All.FirstOrDefault(d => d.Number == submitted?.Number))
-                is { State: DrillState.Asked or DrillState.Watched })
-                await ChangeSignal.WaitAsync(
-                    monitors.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
-            if (drill is null)
+                new CommandSubmission(election, kind, null, duration, FormNonces.Create()) { IsPolled = true });
+            var test = await WaitForResultAsync(submitted?.Number);
+            if (test is null)
                 return new(kind.Title, "–", "–", "too many failover tests were running");
 
             // Keep recording which node leads, because the faulted node may recover and still act as the leader.
-            drill = await MeasureAsync(drill, recorder, duration ?? snapshot.LeaseDuration);
+            test = await MeasureAsync(test, recorder, duration ?? snapshot.LeaseDuration);
             return new(
-                DrillText.Title(drill),
-                drill.PolledGap is { } gap ? DrillText.UpperBound(gap) : "–",
+                CommandText.Title(test),
+                test.PolledGap is { } gap ? FailoverTestText.UpperBound(gap) : "–",
                 recorder.HasOverlap ? "**yes**" : "never",
-                DrillText.Result(drill));
+                CommandText.Result(test));
         }
         finally
         {
@@ -165,22 +163,36 @@ internal sealed class Scorecards(
         }
     }
 
+    /// <summary>Returns the finished test, or null if it is not in the list.</summary>
+    private async Task<CommandRun?> WaitForResultAsync(int? number)
+    {
+        while (true)
+        {
+            var change = monitors.Changed.Next;
+            var test = list.All.FirstOrDefault(each => each.Number == number);
+            if (test is not { IsRunning: true })
+                return test;
+
+            await change.WaitAsync(lifetime.ApplicationStopping);
+        }
+    }
+
     /// <summary>Publishes the leaderless time as soon as it is known, and returns after the given time.</summary>
-    private async Task<DrillRun> MeasureAsync(DrillRun drill, LeaderRecorder recorder, TimeSpan time)
+    private async Task<CommandRun> MeasureAsync(CommandRun test, LeaderRecorder recorder, TimeSpan time)
     {
         var startedAt = clock.GetTimestamp();
         while (clock.GetElapsedTime(startedAt) < time)
         {
             await Task.Delay(CheckInterval, clock, lifetime.ApplicationStopping);
-            var gap = recorder.GapAfter(drill.PreviousTerm);
-            if (gap == drill.PolledGap)
+            var gap = recorder.GapAfter(test.PreviousTerm);
+            if (gap == test.PolledGap)
                 continue;
 
-            drill = drill with { PolledGap = gap };
-            list.Replace(drill);
+            test = test with { PolledGap = gap };
+            list.Replace(test);
         }
 
-        return drill;
+        return test;
     }
 }
 

@@ -1,6 +1,7 @@
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Components.Jobs;
-using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.JobViews;
@@ -17,8 +18,8 @@ internal static class JobEndpoint
         PageEndpoints.DropTrace(http);
         using var untraced = Untraced.Start("job page");
         var monitors = page.Get<ElectionMonitors>();
-        string? election = http.Request.Query[DrillSubmission.ElectionField];
-        string? name = http.Request.Query[DrillSubmission.JobField];
+        string? election = http.Request.Query[CommandSubmission.ElectionField];
+        string? name = http.Request.Query[CommandSubmission.JobField];
         await monitors.RecordViewAsync();
         var session = page.Get<AdminSession>();
         var key = await session.GetKeyAsync(http);
@@ -40,7 +41,7 @@ internal static class JobEndpoint
             (nameof(JobPage.Runs), await page.Get<JobRunsReader>().ReadAsync(job)),
             (nameof(JobPage.Now), now),
             (nameof(JobPage.Key), key),
-            (nameof(JobPage.HasAccessEnded), session.IsExpiredKey(http.Request.Headers[DrillEndpoints.KeyHeader])),
+            (nameof(JobPage.HasAccessEnded), session.IsExpiredKey(http.Request.Headers[CommandEndpoints.KeyHeader])),
             (nameof(JobPage.Receipt), receipt?.Text));
 
         MonitorSnapshot? FindSnapshot() => monitors.Snapshots.FirstOrDefault(each => each.Election == election);

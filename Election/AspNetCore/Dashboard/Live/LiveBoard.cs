@@ -5,6 +5,7 @@ using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Timing;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Web;
 
@@ -102,7 +103,7 @@ internal sealed class LiveBoard(
             }
 
             await Task.Delay(MinRenderInterval, clock, stoppingToken);
-            await ChangeSignal.WaitAsync(Task.WhenAny(change, subscribed), RenderInterval, stoppingToken);
+            await Task.WhenAny(change, subscribed).CompletesWithinAsync(RenderInterval, clock, stoppingToken);
         }
     }
 

@@ -18,14 +18,14 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
     /// <summary>The timeout for polling a node. It can be short, because the next poll follows soon.</summary>
     public static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly TimeSpan _drillTimeout = settings.DrillTimeout;
+    private readonly TimeSpan _commandTimeout = settings.CommandTimeout;
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseProxy = false,
         UseCookies = false,
-        ConnectTimeout = settings.DrillTimeout,
+        ConnectTimeout = settings.CommandTimeout,
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
         MaxConnectionsPerServer = 4,
         MaxResponseHeadersLength = 16,
@@ -38,10 +38,10 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
     };
 
     /// <summary>
-    /// Returns the base URL for sending failover tests to a node, or null if that is not allowed. Only loopback is
+    /// Returns the base URL for sending commands to a node, or null if that is not allowed. Only loopback is
     /// allowed, because the requests are not encrypted.
     /// </summary>
-    public static Uri? DrillUrl(string? address) =>
+    public static Uri? CommandUrl(string? address) =>
         ParseBaseUrl(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
 
     /// <summary>
@@ -110,7 +110,7 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
     {
         try
         {
-            var details = await GetDetailsAsync(baseUrl, _drillTimeout, cancellationToken);
+            var details = await GetDetailsAsync(baseUrl, _commandTimeout, cancellationToken);
             return details.Any(a => a.Matches(election, node))
                 ? null
                 : $"a different node responded at {baseUrl.Authority}";
@@ -123,7 +123,7 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
     }
 
     /// <summary>
-    /// Sends an admin command, authenticated with <see cref="DrillProof"/>. Returns only the status code, because the
+    /// Sends an admin command with its <see cref="CommandSignature"/>. Returns only the status code, because the
     /// response body is untrusted.
     /// </summary>
     /// <exception cref="HttpRequestException">No response was received.</exception>
@@ -137,8 +137,8 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
         CancellationToken cancellationToken)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        cancellation.CancelAfter(_drillTimeout);
-        return await DrillProof.SendAsync(
+        cancellation.CancelAfter(_commandTimeout);
+        return await CommandSignature.SendAsync(
             _http,
             baseUrl,
             election,

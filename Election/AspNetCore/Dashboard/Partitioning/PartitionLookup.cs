@@ -1,5 +1,5 @@
 using System.Globalization;
-using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Watching;
@@ -64,7 +64,7 @@ internal static class PartitionLookup
             if (partition is null)
                 return Text($"{note}There is no such partition.");
             http.Response.Headers[IndexHeader] = partition.Index.ToString(CultureInfo.InvariantCulture);
-            http.Response.Headers[IdHeader] = DrillSubmission.IdOf(map.Service, partition.Key);
+            http.Response.Headers[IdHeader] = CommandSubmission.IdOf(map.Service, partition.Key);
             try
             {
                 var state = await new TimedReader(ReadTimeout)

@@ -1,6 +1,7 @@
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.History;
 using AspireElection.Jobs;
+using AspireElection.Timing;
 
 namespace AspireElection.Dashboard.Watching;
 
@@ -215,16 +216,7 @@ internal sealed class ElectionMonitor(
                 reads = 0;
             }
 
-            try
-            {
-                await ChangeSignal.WaitAsync(change, delay, stopping);
-            }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-            {
-                // The loop condition handles cancellation.
-            }
-
-            if (change.IsCompleted)
+            if (await change.CompletesWithinAsync(delay, clock, stopping))
                 reads = 0;
         }
     }

@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>Runs a monitor for each election on the election page, for the lifetime of the host.</summary>
@@ -8,6 +10,7 @@ internal sealed class ElectionMonitors : BackgroundService
 
     private readonly IReadOnlyList<ElectionMonitor> _monitors;
     private readonly Func<string, IElectionStore> _storeOf;
+    private readonly TimeProvider _clock;
 
     /// <param name="settings">The election page's settings, which name the elections to monitor.</param>
     /// <param name="storeOf">
@@ -23,6 +26,7 @@ internal sealed class ElectionMonitors : BackgroundService
         ILogger<ElectionMonitors> logger)
     {
         _storeOf = storeOf;
+        _clock = clock;
         Viewers = new ViewerActivity(clock, TimeSpan.FromSeconds(30));
         _monitors =
         [
@@ -57,8 +61,7 @@ internal sealed class ElectionMonitors : BackgroundService
     {
         var read = Task.WhenAll(_monitors.Where(w => w.Snapshot.Outage is null).Select(w => w.CatchUpAsync()));
         Viewers.RecordView();
-        if (!read.IsCompleted)
-            await ChangeSignal.WaitAsync(read, FirstReadTimeout, CancellationToken.None);
+        await read.CompletesWithinAsync(FirstReadTimeout, _clock);
     }
 
     /// <summary>
@@ -71,7 +74,7 @@ internal sealed class ElectionMonitors : BackgroundService
             return;
         var read = Task.WhenAll(monitor.NextListRead, monitor.Partitions.RequestReadAsync());
         Viewers.RecordView();
-        await ChangeSignal.WaitAsync(read, RefreshTimeout, CancellationToken.None);
+        await read.CompletesWithinAsync(RefreshTimeout, _clock);
     }
 
     /// <summary>Records the result of probing the leader of an election.</summary>

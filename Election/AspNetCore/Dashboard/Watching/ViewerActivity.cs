@@ -42,6 +42,7 @@ internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
         if (HasViewers)
             await Task.Delay(activeInterval, clock, stopping);
         else
-            await ChangeSignal.WaitAsync(viewed, IdleInterval, stopping);
+            await viewed.CompletesWithinAsync(IdleInterval, clock, stopping);
+        stopping.ThrowIfCancellationRequested();
     }
 }

@@ -29,7 +29,7 @@ internal sealed class AppHostClient(
     {
         if (string.IsNullOrEmpty(environment(AppHostProtocol.EndpointVariable)))
             return;
-        DrilledStore.AddTo(services, election);
+        FaultInjectingStore.AddTo(services, election);
         services.TryAddSingleton<ElectionPagePath>();
         services.TryAddKeyedSingleton(election, new RunQueue(TimeProvider.System));
         services.TryAddKeyedSingleton(election, (provider, key) => new WorkReporter(

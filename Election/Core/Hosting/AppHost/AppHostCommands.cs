@@ -101,7 +101,7 @@ internal sealed class AppHostCommands(IServiceProvider services)
     private string[] PauseRenewals(Candidate candidate)
     {
         var pause = GetPause(candidate.LeaseDuration);
-        services.GetRequiredKeyedService<Drill>(candidate.Election).Pause(pause);
+        services.GetRequiredKeyedService<InjectedFaults>(candidate.Election).Pause(pause);
         var effect = pause > candidate.LeaseDuration
             ? "another replica takes over when the lease expires"
             : "the lease lasts longer, so the leader may not change";

@@ -9,7 +9,8 @@ namespace AspireElection.Hosting;
 /// <summary>
 /// Wraps a node's store and injects the faults of a failover test: a lost connection, or failing renewals.
 /// </summary>
-internal sealed class DrilledStore(IElectionStore store, Drill drill) : DelegatingStore(store.Kind), ILeaseStore
+internal sealed class FaultInjectingStore(IElectionStore store, InjectedFaults faults)
+    : DelegatingStore(store.Kind), ILeaseStore
 {
     public override string Promise => store.Promise;
 
@@ -19,24 +20,30 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
         get
         {
             var inner = StoreCapabilities.Of(store);
-            return inner with { WriteSeparatelyAsync = null, RenewBlocking = InjectFaults(inner.RenewBlocking) };
+            return inner with
+            {
+                ReadValueAsync = ForwardReadValueAsync,
+                WriteSeparatelyAsync = null,
+                RenewBlocking = InjectFaults(inner.RenewBlocking),
+            };
         }
     }
 
-    /// <summary>Registers an election's <see cref="Drill"/>, and wraps its store. Idempotent.</summary>
+    /// <summary>Registers an election's <see cref="InjectedFaults"/>, and wraps its store. Idempotent.</summary>
     public static void AddTo(IServiceCollection services, string election)
     {
-        services.TryAddKeyedSingleton(election, static (provider, _) => new Drill(ElectionRuntime.Of(provider).Clock));
-        services.TryAddKeyedSingleton(election, (provider, _) =>
-            new StoreWrapper(inner => new DrilledStore(inner, provider.GetRequiredKeyedService<Drill>(election))));
+        services.TryAddKeyedSingleton(
+            election, static (provider, _) => new InjectedFaults(ElectionRuntime.Of(provider).Clock));
+        services.TryAddKeyedSingleton(election, (provider, _) => new StoreWrapper(inner =>
+            new FaultInjectingStore(inner, provider.GetRequiredKeyedService<InjectedFaults>(election))));
     }
 
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
-        var cut = drill.NextCutToken;
+        var cut = faults.NextCutToken;
         // Pausing renewals also blocks campaigns. Otherwise a paused leader would campaign again immediately, and
         // repeatedly win and lose the lease until the pause ends.
-        drill.ThrowIfPaused();
+        faults.ThrowIfPaused();
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
         try
         {
@@ -51,25 +58,25 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
     public override async ValueTask<RenewAnswer> RenewAsync(
         Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        drill.ThrowIfPaused();
+        faults.ThrowIfPaused();
         var result = await store.RenewAsync(term, leaseDuration, cancellationToken);
         // A renewal that was in flight when the failover test injected its fault must lose its response.
-        drill.ThrowIfPaused();
+        faults.ThrowIfPaused();
         return result;
     }
 
     async ValueTask ILeaseStore.ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
         // A leader releases a term that it could not renew. Its successor would then see a handover, not a failover.
-        drill.ThrowIfPaused();
+        faults.ThrowIfPaused();
         await ReleaseAsync(term, cancellationToken);
     }
 
     public override async IAsyncEnumerable<Sighting> ObserveAsync(
         string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var cut = drill.NextCutToken;
-        drill.ThrowIfCut();
+        var cut = faults.NextCutToken;
+        faults.ThrowIfCut();
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
         await using var sightings = store.ObserveAsync(election, linked.Token).GetAsyncEnumerator(linked.Token);
         while (true)
@@ -92,7 +99,7 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
 
     protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken)
     {
-        drill.ThrowIfCut();
+        faults.ThrowIfCut();
         return Task.FromResult(store);
     }
 
@@ -103,10 +110,10 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
 
         return (terms, leaseDuration) =>
         {
-            drill.ThrowIfPaused();
+            faults.ThrowIfPaused();
             return renew(terms, leaseDuration).Select(renewal =>
             {
-                drill.ThrowIfPaused();
+                faults.ThrowIfPaused();
                 return renewal;
             });
         };

@@ -6,7 +6,7 @@ namespace AspireElection.Hosting;
 /// The faults that a failover test currently injects into this node: paused renewals, or a disconnection from the store
 /// (a cut).
 /// </summary>
-internal sealed class Drill(TimeProvider clock) : IDisposable
+internal sealed class InjectedFaults(TimeProvider clock) : IDisposable
 {
     private readonly Lock _gate = new();
     private CancellationTokenSource _nextCut = new();

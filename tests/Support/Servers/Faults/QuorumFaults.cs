@@ -35,14 +35,14 @@ internal static class QuorumFaults
     private static async Task PartitionLeaderAsync(FaultInjection injection)
     {
         var at = await injection.WaitRandomPhaseAsync();
-        await Drill(injection.Leader, "cut", injection.LeaseDuration * 3);
+        await Inject(injection.Leader, "cut", injection.LeaseDuration * 3);
         await injection.ExpectNewTermAsync(at);
         await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration * 3);
     }
 
     private static async Task PartitionFollowerAsync(FaultInjection injection)
     {
-        await Drill(injection.Followers[0], "cut", injection.LeaseDuration * 3);
+        await Inject(injection.Followers[0], "cut", injection.LeaseDuration * 3);
         await FaultInjection.WaitAsync(injection.LeaseDuration * 3);
         await injection.ExpectSameTermAsync();
     }
@@ -50,7 +50,7 @@ internal static class QuorumFaults
     private static async Task PausedAsync(FaultInjection injection)
     {
         var at = await injection.WaitRandomPhaseAsync();
-        await Drill(injection.Leader, "pause", injection.LeaseDuration * 3);
+        await Inject(injection.Leader, "pause", injection.LeaseDuration * 3);
         await injection.ExpectNewTermAsync(at);
     }
 
@@ -79,6 +79,6 @@ internal static class QuorumFaults
         await injection.ExpectNewTermAsync(RunClock.Now);
     }
 
-    private static Task<int> Drill(Node node, string drill, TimeSpan time) =>
-        node.Process.PostAsync($"/election/{Testbed.Election}/{drill}?for={time.TotalMilliseconds}ms");
+    private static Task<int> Inject(Node node, string fault, TimeSpan time) =>
+        node.Process.PostAsync($"/election/{Testbed.Election}/{fault}?for={time.TotalMilliseconds}ms");
 }

@@ -41,14 +41,14 @@ internal sealed class DashboardInProcess : IAsyncDisposable
 
     /// <summary>Starts the page with the given environment variables (<c>NAME=value</c>).</summary>
     public static async Task<DashboardInProcess> StartAsync(
-        string folder, TimeSpan drillTimeout, IElectionStore? store = null, params string[] variables)
+        string folder, TimeSpan commandTimeout, IElectionStore? store = null, params string[] variables)
     {
         var problems = new List<string>();
         var environment = variables.ToDictionary(v => v.Split('=', 2)[0], string? (v) => v.Split('=', 2)[1]);
         environment.TryAdd("DASHBOARD_USED_LINKS", "none");
         var settings = DashboardSettings.Read(["--lock-dir", folder], environment.GetValueOrDefault, problems);
         Assert.Empty(problems);
-        var dashboard = new DashboardInProcess(settings! with { DrillTimeout = drillTimeout }, store, environment);
+        var dashboard = new DashboardInProcess(settings! with { CommandTimeout = commandTimeout }, store, environment);
         await dashboard._app.StartAsync();
         dashboard.Http.BaseAddress = new Uri(dashboard._app.Urls.Single());
         return dashboard;

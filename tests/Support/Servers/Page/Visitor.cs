@@ -45,21 +45,21 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
 
     /// <summary>Fills in and submits the failover test form.</summary>
     public async Task<(HttpStatusCode Status, string Text)> SendAsync(
-        string drill, string node = "leader", string? host = null, string? key = null)
+        string kind, string node = "leader", string? host = null, string? key = null)
     {
-        using var response = await SendAsync(Fields(await FormsAsync(), drill, node, key), host);
+        using var response = await SendAsync(Fields(await FormsAsync(), kind, node, key), host);
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Returns the fields that a browser would submit for a failover test form.</summary>
     public static Dictionary<string, string> Fields(
-        string forms, string drill, string node = "leader", string? key = null) => new()
+        string forms, string kind, string node = "leader", string? key = null) => new()
         {
             ["key"] = key ?? Value(forms, "key"),
             ["number"] = Value(forms, "number") is { Length: > 0 } number ? number : new string('0', 32),
             ["range"] = Value(forms, "range"),
             ["election"] = "leader-election-demo",
-            ["drill"] = drill,
+            ["drill"] = kind,
             ["node"] = node,
             ["for"] = "5",
             ["job"] = "stale-members",
