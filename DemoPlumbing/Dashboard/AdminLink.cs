@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Access;
 
 namespace AspireElection.Dashboard;
 

@@ -1,7 +1,8 @@
 using AspireElection.AspNetCore;
 using AspireElection.AspNetCore.Admin;
-using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.Nodes;
+using AspireElection.DemoPlumbing;
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.DemoPlumbing.Stores;
 
@@ -69,6 +70,11 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         PageToken, WorkersToken, UsedLinks, s_aspire, s_workerResource,
     ];
 
+    public static readonly SettingFlags CommandLine = new(
+        "Dashboard",
+        "Serves the election page. A flag overrides the environment variable that is shown as its value.",
+        s_all);
+
     /// <summary>The first election that a flag or variable names, or null.</summary>
     public string? GivenElection { get; private init; }
 
@@ -98,8 +104,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
     public AspireLink Aspire { get; private init; } = new(null);
 
-    /// <inheritdoc cref="PageSettings.DrillTimeout"/>
-    public TimeSpan DrillTimeout { get; init; } = PageSettings.DefaultDrillTimeout;
+    /// <inheritdoc cref="PageSettings.CommandTimeout"/>
+    public TimeSpan CommandTimeout { get; init; } = PageSettings.DefaultCommandTimeout;
 
     /// <summary>The flag or variable that supplied <see cref="Urls"/>, named in the error if binding fails.</summary>
     public string UrlsSource { get; private init; } = "";
@@ -122,13 +128,9 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         AllowedWorkerHosts = AllowedWorkerHosts,
         Admin = Admin,
         Aspire = Aspire,
-        DrillTimeout = DrillTimeout,
+        CommandTimeout = CommandTimeout,
         StartCommandOf = election => StartCommand.For(this, election),
     };
-
-    /// <summary>The output of <c>--help</c>.</summary>
-    public static string Help =>
-        $"Serves the election page. Flags override environment variables.\n\n{Setting.FormatHelp(s_all)}\n";
 
     /// <summary>
     /// Reads the flags and environment variables. Returns null if help was requested or if a setting is invalid, in
@@ -139,7 +141,11 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         // The election page ignores PORT: if the shell sets it, it is meant for a worker, and two processes cannot
         // share a port.
         var given = SettingValues.Read(
-            s_all, args, name => name == SharedSettings.Port.Variable ? null : environment(name), _ => null, problems);
+            CommandLine,
+            args,
+            name => name == SharedSettings.Port.Variable ? null : environment(name),
+            _ => null,
+            problems);
         if (given.Help)
         {
             problems.Clear();
@@ -150,7 +156,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
             .Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal).ToList();
         var source = given[s_elections]?.Source;
         foreach (var election in elections.Where(e => !ElectionOptionsValidator.IsName(e)))
-            problems.Add($"{source} is '{election}'; allowed: {s_elections.Description}");
+            problems.Add($"{source} is '{Flags.Redact(election)}'; allowed: {s_elections.Description}");
         if (elections.Count > MaxElections)
             problems.Add($"{source} names {elections.Count} elections; allowed: at most {MaxElections}");
         var (urls, urlsSource) = ListenUrls.Read(given, problems);
@@ -183,7 +189,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 return HostList.None;
             if (HostList.Parse(value.Text) is { } list)
                 return list;
-            problems.Add($"{value.Source} is '{value.Text}'; allowed: {HostList.Allowed}");
+            problems.Add($"{value.Source} is '{value.Shown}'; allowed: {HostList.Allowed}");
             return HostList.None;
         }
 

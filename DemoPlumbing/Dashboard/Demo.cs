@@ -26,7 +26,7 @@ internal static class Demo
 
         if (settings is null)
         {
-            Console.Write(DashboardSettings.Help);
+            Console.Write(DashboardSettings.CommandLine.Help);
             Environment.Exit(0);
         }
 

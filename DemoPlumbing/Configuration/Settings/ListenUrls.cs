@@ -15,7 +15,7 @@ internal static class ListenUrls
         var urls = given[SharedSettings.Urls];
         var port = given[SharedSettings.Port];
         if (urls is { Precedence: 2 } && port is { Precedence: 2 })
-            problems.Add($"{port.Source} is '{port.Text}' together with {urls.Source}; specify only one of them");
+            problems.Add($"{port.Source} is '{port.Shown}' together with {urls.Source}; specify only one of them");
         // Among environment variables, the ASP.NET Core ones take precedence over PORT. Aspire and container images set
         // them deliberately, whereas PORT may be inherited from the parent process.
         var selected =
@@ -29,7 +29,7 @@ internal static class ListenUrls
             .ToList();
         if (listen.Count == 0 || listen.Contains(null))
             problems.Add(
-                $"{selected.Source} is '{selected.Text}'; allowed: http://ADDRESS:PORT, or a list separated by ';'");
+                $"{selected.Source} is '{selected.Shown}'; allowed: http://ADDRESS:PORT, or a list separated by ';'");
         return (string.Join(';', listen), selected.Source);
     }
 
@@ -55,7 +55,7 @@ internal static class ListenUrls
         var number = ParsePort(port.Text);
         if (number is null)
             problems.Add(
-                $"{port.Source} is '{port.Text}'; allowed: 0 to {IPEndPoint.MaxPort}, where 0 selects a free port");
+                $"{port.Source} is '{port.Shown}'; allowed: 0 to {IPEndPoint.MaxPort}, where 0 selects a free port");
         return $"http://127.0.0.1:{number}";
     }
 
@@ -66,7 +66,7 @@ internal static class ListenUrls
             .ToList();
         if (numbers.Count == 0 || numbers.Contains(null))
             problems.Add(
-                $"{ports.Source} is '{ports.Text}'; allowed: 0 to {IPEndPoint.MaxPort}, or a list separated by ';'");
+                $"{ports.Source} is '{ports.Shown}'; allowed: 0 to {IPEndPoint.MaxPort}, or a list separated by ';'");
         return string.Join(';', numbers.Select(n => $"http://*:{n}"));
     }
 

@@ -13,8 +13,6 @@ internal sealed record Setting(string? Flag, string Variable, string Default, st
     /// <summary>The .NET configuration key, in which <c>:</c> replaces the <c>__</c> separator.</summary>
     public string Key => Variable.Replace("__", ":", StringComparison.Ordinal);
 
-    /// <summary>Formats settings for <c>--help</c>, one per line.</summary>
-    public static string FormatHelp(IEnumerable<Setting> settings) => string.Join('\n', settings.Select(s =>
-        $"  {s.Flag,-17} {s.Variable,-28} {s.Description}" +
-        (s.Default.Length > 0 ? $" (default: {s.Default})" : string.Empty)));
+    /// <summary>The description in the output of <c>--help</c>.</summary>
+    public string HelpText => Default.Length > 0 ? $"{Description} (default: {Default})" : Description;
 }

@@ -68,12 +68,8 @@ internal sealed record QuorumPeers(
             return [.. peers.Select(p => p!.Value)];
         }
 
-        // A URL may contain a password, which must not be printed.
-        var text = value.Text.Contains('@', StringComparison.Ordinal)
-            ? "contains a user name or password"
-            : $"is '{value.Text}'";
         problems.Add(
-            $"{value.Source} {text}; allowed: a comma-separated list of id=http://host:port with " +
+            $"{value.Source} is '{value.Shown}'; allowed: a comma-separated list of id=http://host:port with " +
             "unique IDs and addresses");
         return null;
     }
@@ -86,7 +82,7 @@ internal sealed record QuorumPeers(
         var ids = value.Text.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal).ToList();
         if (!ids.TrueForAll(id => peers is null ? ElectionOptionsValidator.IsName(id) : peers.Exists(p => p.Key == id)))
             problems.Add(
-                $"{value.Source} is '{value.Text}'; allowed: comma-separated IDs from {SharedSettings.Peers.Flag}");
+                $"{value.Source} is '{value.Shown}'; allowed: comma-separated IDs from {SharedSettings.Peers.Flag}");
         return ids;
     }
 

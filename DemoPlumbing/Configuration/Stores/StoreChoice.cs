@@ -60,7 +60,7 @@ internal sealed class StoreChoice(string kind, string? folder, ConnectionStrings
         if (given[SharedSettings.Store] is { } store)
         {
             if (!supported.Contains(store.Text))
-                problems.Add($"{store.Source} is '{store.Text}'; allowed: {string.Join(", ", supported)}");
+                problems.Add($"{store.Source} is '{store.Shown}'; allowed: {string.Join(", ", supported)}");
             else if (store.Text is "redis" && addresses.RedisSetting is null)
                 problems.Add(
                     $"{store.Source} is 'redis' but there is no connection string; set ConnectionStrings__redis, " +
@@ -101,9 +101,11 @@ internal sealed class StoreChoice(string kind, string? folder, ConnectionStrings
         }
         catch (ArgumentException exception)
         {
-            problems.Add(
-                $"{(kubeconfig ?? given[SharedSettings.Store])!.Source} is " +
-                $"'{(kubeconfig ?? given[SharedSettings.Store])!.Text}': {exception.Message}");
+            // The client's message quotes the path, which may be a kubeconfig's content by mistake.
+            var cause = (kubeconfig ?? given[SharedSettings.Store])!;
+            problems.Add(Flags.MayBeSecret(cause.Text)
+                ? $"{cause.Source} is {ConnectionStrings.InvalidAndRedacted}; allowed: the path of a valid kubeconfig"
+                : $"{cause.Source} is '{cause.Text}': {exception.Message}");
             return null;
         }
     }
@@ -113,7 +115,7 @@ internal sealed class StoreChoice(string kind, string? folder, ConnectionStrings
         if (given[SharedSettings.LockDirectory] is not { } folder)
             return null;
         if (File.Exists(folder.Text))
-            problems.Add($"{folder.Source} is '{folder.Text}', which is a file; allowed: a folder");
+            problems.Add($"{folder.Source} is '{folder.Shown}', which is a file; allowed: a folder");
         return Path.GetFullPath(folder.Text);
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using AspireElection.DemoPlumbing;
 using AspireElection.Timing;
 using AspireElection.Workers.Output;
 
@@ -24,7 +25,7 @@ internal static class DemoCommand
             return PrintHelp(
                 arguments is ["--help" or "-h"]
                     ? null
-                    : $"Unknown demo '{string.Join(' ', arguments)}'. Available demos:");
+                    : $"Unknown demo '{Flags.Redact(string.Join(' ', arguments))}'. Available demos:");
         await using var output = Console.OpenStandardOutput();
         using var lines = new LineWriter(output);
         using var stopping = new CancellationTokenSource();

@@ -52,7 +52,7 @@ internal static class FanOutDemo
                 "and its heartbeats stop.");
             // A paused leader would release its lease when its trust window ends, before the followers had missed
             // heartbeats for long. Cutting the leader off from the store prevents the release.
-            second.Drill.Cut(LeaseDuration * 3);
+            second.Faults.Cut(LeaseDuration * 3);
             start = clock.GetTimestamp();
             await WaitUntilAsync(
                 () => nodes.Exists(n => n != second && n.Candidate.Role == Role.Candidate), clock, stopping);
@@ -84,7 +84,7 @@ internal static class FanOutDemo
             foreach (var node in nodes.OrderBy(n => n.Candidate.IsLeader))
             {
                 await node.Candidate.StopAsync(CancellationToken.None);
-                node.Drill.Dispose();
+                node.Faults.Dispose();
             }
 
             listener.Dispose();
@@ -104,8 +104,8 @@ internal static class FanOutDemo
         };
         options.Callbacks.BecameFollower = leader => screen.WriteNodeLine(number, $"👥 follows {leader.NodeId}");
         options.Callbacks.LostLeadership = (_, reason) => screen.WriteNodeLine(number, $"⚠️ lost leadership: {reason}");
-        var drill = new Drill(clock);
-        return new DemoNode(number, new Candidate(Election, new DrilledStore(store, drill), options), drill);
+        var faults = new InjectedFaults(clock);
+        return new DemoNode(number, new Candidate(Election, new FaultInjectingStore(store, faults), options), faults);
     }
 
     /// <summary>
@@ -161,5 +161,5 @@ internal static class FanOutDemo
     private static string Milliseconds(TimeSpan duration) =>
         string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0} ms");
 
-    private sealed record DemoNode(int Number, Candidate Candidate, Drill Drill);
+    private sealed record DemoNode(int Number, Candidate Candidate, InjectedFaults Faults);
 }

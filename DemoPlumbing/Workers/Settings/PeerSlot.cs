@@ -31,7 +31,7 @@ internal static class PeerSlot
             return quorum.Cluster.Ids.Contains(host) ? host : null;
         if (given is null || !quorum.Cluster.Ids.Contains(given.Text))
         {
-            problems.Add($"{given?.Source ?? $"{SettingsTable.NodeId.Flag} (by default)"} is '{given?.Text ?? host}'; "
+            problems.Add($"{given?.Source ?? $"{SettingsTable.NodeId.Flag} (by default)"} is '{given?.Shown ?? host}'; "
                 + $"allowed: one of the peer IDs {string.Join(", ", quorum.Cluster.Ids)}");
         }
 
@@ -49,7 +49,7 @@ internal static class PeerSlot
             settings.Urls = peerUrl;
         else if (!settings.Urls.Split(';').Any(u => u.EndsWith($":{port}", StringComparison.Ordinal)))
             problems.Add(
-                $"{urls.Source} is '{urls.Text}'; omit it or use port {port}, " +
+                $"{urls.Source} is '{urls.Shown}'; omit it or use port {port}, " +
                 $"which {SharedSettings.Peers.Flag} assigns to {id}");
     }
 

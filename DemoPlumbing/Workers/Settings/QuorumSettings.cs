@@ -17,7 +17,7 @@ internal sealed record QuorumSettings(QuorumPeers Cluster, string DataDirectory)
     {
         var folder = given[SettingsTable.DataDirectory];
         if (folder is not null && File.Exists(folder.Text))
-            problems.Add($"{folder.Source} is '{folder.Text}', which is a file; allowed: a folder");
+            problems.Add($"{folder.Source} is '{folder.Shown}', which is a file; allowed: a folder");
         return QuorumPeers.Read(given, store.Kind, problems) is { } cluster
             ? new QuorumSettings(
                 cluster, Path.GetFullPath(folder?.Text ?? Path.Combine(store.Folder, "aspire-election-quorum")))

@@ -36,7 +36,7 @@ internal static class SettingsLoader
             Console.Error.WriteLine(problem.ReplaceLineEndings(" "));
         if (help)
         {
-            Console.Write(SettingsTable.Help());
+            Console.Write(SettingsTable.CommandLine.Help);
             exitCode = 0;
         }
 

@@ -37,7 +37,7 @@ internal sealed class SettingsReader
         IConfiguration? configuration = null)
     {
         var problems = new List<string>();
-        var given = SettingValues.Read(SettingsTable.All, arguments, environment, appSettings, problems);
+        var given = SettingValues.Read(SettingsTable.CommandLine, arguments, environment, appSettings, problems);
         if (given.Help)
             return (null, [], true);
         var settings = new SettingsReader(given, problems).Read(environment, configuration);
@@ -69,7 +69,7 @@ internal sealed class SettingsReader
             ApplyTo = applyFlags,
             Election = election,
             LeaseDurationDescription = _values[SettingsTable.LeaseDuration] is { } lease
-                ? $"{lease.Source} is '{lease.Text}'"
+                ? $"{lease.Source} is '{lease.Shown}'"
                 : nameof(ElectionOptions.LeaseDuration),
             StatusLine = ReadBool(SettingsTable.StatusLine) ?? !Console.IsOutputRedirected,
             UseColors = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
@@ -160,7 +160,7 @@ internal sealed class SettingsReader
     {
         var setting = SettingOf(problem);
         var (name, value) = _values[setting] is { } given
-            ? (given.Source, $"'{given.Text}'")
+            ? (given.Source, $"'{given.Shown}'")
             : ($"{setting.Flag} (by default)", problem.Value);
         _problems.Add($"{name} is {value}; allowed: {problem.Allowed}");
     }
@@ -190,7 +190,7 @@ internal sealed class SettingsReader
             return HostList.None;
         if (HostList.Parse(given.Text) is { } hosts)
             return hosts;
-        _problems.Add($"{given.Source} is '{given.Text}'; allowed: {HostList.Allowed}");
+        _problems.Add($"{given.Source} is '{given.Shown}'; allowed: {HostList.Allowed}");
         return HostList.None;
     }
 
@@ -213,7 +213,7 @@ internal sealed class SettingsReader
             return null;
         if (parse(given.Text) is { } value)
             return value;
-        _problems.Add($"{given.Source} is '{given.Text}'; allowed: {allowed}");
+        _problems.Add($"{given.Source} is '{given.Shown}'; allowed: {allowed}");
         return null;
     }
 

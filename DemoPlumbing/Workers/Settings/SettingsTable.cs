@@ -84,8 +84,9 @@ internal static class SettingsTable
         SharedSettings.Etcd, SharedSettings.Kubeconfig, SharedSettings.Namespace, SharedSettings.ClusterKey, AdminToken,
     ];
 
-    /// <summary>Returns the text that <c>--help</c> prints.</summary>
-    public static string Help() =>
-        "Runs one node of an election. Flags override environment variables, which override appsettings.json.\n\n" +
-        Setting.FormatHelp(All) + "\n\nDurations: 500ms, 15s, 1m or hh:mm:ss.\n";
+    public static readonly SettingFlags CommandLine = new(
+        "Workers",
+        "Runs one node of an election. A flag overrides the environment variable that is shown as its value, which " +
+        "overrides appsettings.json. Durations: 500ms, 15s, 1m or hh:mm:ss.",
+        All);
 }

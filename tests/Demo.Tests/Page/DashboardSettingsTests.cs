@@ -93,7 +93,7 @@ public sealed class DashboardSettingsTests
         var (settings, problems) = Read("--help --nope");
         Assert.Null(settings);
         Assert.Empty(problems);
-        Assert.Contains("--lock-dir", DashboardSettings.Help, StringComparison.Ordinal);
+        Assert.Contains("--lock-dir", DashboardSettings.CommandLine.Help, StringComparison.Ordinal);
     }
 
     private static (DashboardSettings? Settings, IReadOnlyList<string> Problems) Read(

@@ -115,7 +115,7 @@ public sealed class InvalidSettingsTests
             "--peers is 'a=https://h:1'; allowed: " +
             "a comma-separated list of id=http://host:port with unique IDs and addresses"
         },
-        { "--priority 1 --priority=2", "--priority is specified twice, the second time as '2'; specify it only once" },
+        { "--priority 1 --priority=2", "--priority is specified twice; specify it only once" },
         { "--priority 1 --priority", "--priority is specified twice; specify it only once" },
         { "--peers a=http://h:1 --peers a=http://u:geheim@h:2", "--peers is specified twice; specify it only once" },
         {
@@ -127,8 +127,12 @@ public sealed class InvalidSettingsTests
             "--priority has no value; expected: an integer; the node with the highest priority becomes the leader"
         },
         {
+            "--priority --nope",
+            "--priority has no value; expected: an integer; the node with the highest priority becomes the leader"
+        },
+        {
             "--priority=",
-            "--priority is empty; expected: an integer; the node with the highest priority becomes the leader"
+            "--priority has no value; expected: an integer; the node with the highest priority becomes the leader"
         },
     };
 
@@ -141,7 +145,6 @@ public sealed class InvalidSettingsTests
     [InlineData("--nope")]
     [InlineData("--nope 3")]
     [InlineData("--nope=3")]
-    [InlineData("nope")]
     [InlineData("-x")]
     public void An_unknown_flag_is_rejected(string flags) =>
         Assert.StartsWith(

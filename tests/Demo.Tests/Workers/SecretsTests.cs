@@ -37,7 +37,7 @@ public sealed class SecretsTests
         [
             settings,
             settings.Quorum!,
-            SettingValues.Read(SettingsTable.All, [], ConfiguredVariables.GetValueOrDefault, _ => null, []),
+            SettingValues.Read(SettingsTable.CommandLine, [], ConfiguredVariables.GetValueOrDefault, _ => null, []),
         ]);
     }
 
@@ -59,6 +59,35 @@ public sealed class SecretsTests
             var problems = SettingsReader.Read([], name => name == variable ? invalid : null, _ => null).Problems;
             Assert.DoesNotContain(problems, line => line.Contains("geheim", StringComparison.Ordinal));
         }
+    }
+
+    [Theory]
+    [InlineData(Secret)]
+    [InlineData($"--admin-token {Secret}")]
+    [InlineData($"--admin-token -{Secret}")]
+    [InlineData($"--admin-token={Secret}")]
+    [InlineData($"--admin-token:{Secret}")]
+    [InlineData($"-p{Secret}")]
+    [InlineData($"--store {Secret}")]
+    [InlineData($"--port {Secret}/a+b==")]
+    [InlineData($"--store kubernetes --kubeconfig {Secret}")]
+    [InlineData($"--store kubernetes --kubeconfig users:\n-user:\ntoken:{Secret}")]
+    [InlineData($"--store --password={Secret}")]
+    [InlineData($"--store postgres postgres://u:{Secret}@h/db")]
+    [InlineData($"--store postgres://u:{Secret}@h/db")]
+    [InlineData($"--store h:6379,password={Secret}")]
+    [InlineData($"--lock-name Host=h;Password={Secret}")]
+    [InlineData($"--port http://u:{Secret}@h")]
+    [InlineData($"--store quorum --peers a=http://u:{Secret}@h:1")]
+    public void A_secret_in_the_wrong_place_on_the_command_line_is_refused_and_not_printed(string flags)
+    {
+        var worker = SettingsReader.Read(flags.Split(' '), _ => null, _ => null).Problems;
+        List<string> page = [];
+        DashboardSettings.Read(flags.Split(' '), _ => null, page);
+
+        Assert.NotEmpty(worker);
+        Assert.NotEmpty(page);
+        Assert.DoesNotContain(worker.Concat(page), line => line.Contains("geheim", StringComparison.Ordinal));
     }
 
     /// <summary>

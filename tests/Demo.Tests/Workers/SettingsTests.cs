@@ -52,7 +52,18 @@ public sealed class SettingsTests
     public void Help_lists_every_setting()
     {
         Assert.True(Read("--help --nope").Help);
-        Assert.All(SettingsTable.All, s =>
-            Assert.Contains(s.Flag ?? s.Variable, SettingsTable.Help(), StringComparison.Ordinal));
+        var help = SettingsTable.CommandLine.Help;
+        Assert.All(SettingsTable.All, setting => Assert.Contains(
+            setting.Flag is null ? setting.Variable : $"{setting.Flag} <{setting.Variable}>",
+            help,
+            StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("--lock-dir @locks", "@locks")]
+    [InlineData("--lock-dir /h", "h")]
+    [InlineData("--lock-dir=--locks", "--locks")]
+    [InlineData("--lock-dir=a=b", "a=b")]
+    public void A_value_is_taken_literally(string flags, string folder) =>
+        Assert.Equal(folder, Path.GetFileName(Read(flags).Settings!.Store.Folder));
 }

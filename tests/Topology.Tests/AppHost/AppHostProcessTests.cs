@@ -7,7 +7,8 @@ public sealed class AppHostProcessTests
     [Theory]
     [InlineData("--replicas three", "--replicas three")]
     [InlineData("--store", "--store")]
-    [InlineData("-x=1", "-x=1: a flag with a value needs two dashes; use --x=1")]
+    [InlineData("-x=1", "-x: a flag with a value needs two dashes; use --x")]
+    [InlineData("--store postgres://u:geheim@h/db", "--store ***: invalid value")]
     [InlineData("--AppHost:Theirs -x=1 --store floppy", "--store floppy")]
     public async Task An_invalid_flag_makes_the_AppHost_exit_with_code_2_and_print_one_line_that_names_the_flag(
         string flags, string expectedPrefix)

@@ -35,7 +35,9 @@ internal sealed class MisspelledKeys(
             throw new OptionsValidationException(election, typeof(ElectionOptions), failures);
     }
 
-    public IEnumerable<UnknownKey> Find()
+    public IEnumerable<UnknownKey> Find() => FindMisspelled().Concat(SwallowedFlags.Find(configuration));
+
+    private IEnumerable<UnknownKey> FindMisspelled()
     {
         // The search reads hundreds of keys, which adds up in a host with thousands of elections.
         if (!configuration.GetChildren().Any(child => child.Key.StartsWith(Root, StringComparison.OrdinalIgnoreCase)))
