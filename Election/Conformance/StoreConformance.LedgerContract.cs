@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Conformance;
@@ -23,6 +24,25 @@ public abstract partial class StoreConformance<TStore>
             () => one.AppendAsync(former, "log", "late", 9, default).AsTask().WaitAsync(WaitTimeout));
         Assert.Equal([new("key", "100")], await Read(two, string.Empty));
         Assert.Empty(await ReadLog(two));
+    }
+
+    [Fact]
+    public async Task A_successors_read_of_a_single_value_matches_its_key_exactly_and_fences_off_the_former_leader()
+    {
+        var (one, two) = await OpenTwoStoresAsync();
+        var former = (await Acquire(one, CreateCandidacy("node-1"))).Term;
+        await WriteKey(one, former, string.Empty);
+        await Release(one, former);
+        await Acquire(two, CreateCandidacy("node-2"));
+
+        Assert.Equal(string.Empty, await ReadValue("key"));
+
+        await Assert.ThrowsAsync<StaleTermException>(() => WriteKey(one, former, "late"));
+        Assert.Null(await ReadValue("ke"));
+        Assert.Null(await ReadValue("KEY"));
+
+        Task<string?> ReadValue(string key) =>
+            two.ReadValueAsync(Election, key, default).AsTask().WaitAsync(WaitTimeout);
     }
 
     [Fact]

@@ -71,8 +71,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         _clock = clock;
         _api = new LeaseApi(client, space, clock);
         _permissions = new Permissions(client, space, clock);
-        _fence = new FirstReadFence(term => GetLeases(term.Election).Ledger
-            .WriteAsync(term, static _ => { }, isIdempotent: true, written: null, CancellationToken.None).AsTask());
+        _fence = new FirstReadFence(term => WriteLedgerAsync(LedgerWrite.Fence(term), CancellationToken.None));
         _observations = new Observations(Kind, observed => GetLeases(observed.Election).Leader.Watch(observed));
     }
 
@@ -159,28 +158,21 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(term);
-        return GetLeases(term.Election).Ledger.WriteAsync(
-            term, d => d.Values[key] = value, isIdempotent: true, new(key), cancellationToken);
+        return new(WriteLedgerAsync(LedgerWrite.Set(term, key, value), cancellationToken));
     }
 
     /// <inheritdoc/>
     public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(term);
-        return GetLeases(term.Election).Ledger.WriteAsync(
-            term, d => d.Values.Remove(key), isIdempotent: true, written: null, cancellationToken);
+        return new(WriteLedgerAsync(LedgerWrite.Delete(term, key), cancellationToken));
     }
 
     /// <inheritdoc/>
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(term);
-        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        return GetLeases(term.Election).Ledger.WriteAsync(
-            term, d => d.Append(log, entry, keep), isIdempotent: false, new(log, IsLog: true), cancellationToken);
+        return new(WriteLedgerAsync(LedgerWrite.Append(term, log, entry, keep), cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -201,6 +193,9 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
             _client.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    private Task WriteLedgerAsync(LedgerWrite write, CancellationToken cancellationToken) =>
+        GetLeases(write.Term.Election).Ledger.WriteAsync(write, cancellationToken);
 
     private ElectionLeases GetLeases(string election)
     {

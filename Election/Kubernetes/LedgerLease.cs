@@ -40,26 +40,21 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     private const int MaxAttempts = 100;
 
     private readonly string _name = LeaseNames.Ledger(election);
-    private readonly SemaphoreSlim _writeLock = new(1);
     private V1Lease? _latest;
+
+    private WriteBatcher Writes => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(CommitAsync));
 
     public async ValueTask<LedgerDocument> ReadAsync(CancellationToken cancellationToken) =>
         Parse(await ReadLeaseAsync(cancellationToken))?.Document ?? new([], []);
 
-    /// <param name="term">The writer.</param>
-    /// <param name="change">Changes the ledger in place.</param>
-    /// <param name="isIdempotent">Whether the request may be repeated after its response was lost.</param>
-    /// <param name="written">The value or log that the change may enlarge, or null.</param>
-    /// <param name="cancellationToken">Cancels the write.</param>
-    public async ValueTask WriteAsync(
-        Term term,
-        Action<LedgerDocument> change,
-        bool isIdempotent,
-        LedgerName? written,
-        CancellationToken cancellationToken)
+    public Task WriteAsync(LedgerWrite write, CancellationToken cancellationToken) =>
+        Writes.WriteAsync(write, cancellationToken);
+
+    private async Task CommitAsync(IReadOnlyList<LedgerWrite> writes, CancellationToken cancellationToken)
     {
-        // Writes from this process are serialized, because they would only conflict with each other.
-        await _writeLock.WaitAsync(cancellationToken);
+        var term = writes[0].Term;
+        // A request with an append must not be repeated after its response was lost.
+        var isIdempotent = writes.All(write => write.Kind != LedgerWriteKind.Append);
         try
         {
             var lease = _latest ?? await ReadLeaseAsync(cancellationToken);
@@ -69,14 +64,20 @@ internal sealed class LedgerLease(LeaseApi api, string election)
                 if (previous?.Rejects(term) == true)
                     throw new StaleTermException(term);
                 var document = previous?.Document ?? new LedgerDocument([], []);
-                change(document);
+                foreach (var write in writes)
+                    write.ApplyTo(document);
+
                 var next = new LedgerText(LedgerText.CurrentVersion, term.Token, term.Candidate, document)
                 {
                     Writes = (previous?.Writes ?? 0) + 1,
                 };
                 var text = Compress(next);
-                if (written is { } name && BreaksQuota(name, lease, next, text.Length))
-                    throw LedgerQuota.CreateException(election, text.Length, MaxCompressedLength);
+                LedgerQuota.Enforce(
+                    writes,
+                    document,
+                    MaxCompressedLength,
+                    () => text.Length,
+                    () => Compress(next with { Document = Parse(lease)?.Document ?? new([], []) }).Length);
 
                 if (await ReplaceAsync(lease, text, isIdempotent, cancellationToken) is { } replaced)
                 {
@@ -93,23 +94,10 @@ internal sealed class LedgerLease(LeaseApi api, string election)
             _latest = null;
             throw;
         }
-        finally
-        {
-            _writeLock.Release();
-        }
 
         throw new StoreUnavailableException(
             $"kubernetes: a write to the ledger of election '{term.Election}' conflicted {MaxAttempts} times; " +
             "check what else writes to it");
-    }
-
-    private bool BreaksQuota(LedgerName written, V1Lease? previous, LedgerText next, int size)
-    {
-        var isInReserve = LedgerQuota.ReachesReserve(size, MaxCompressedLength);
-        if (!isInReserve || !LedgerQuota.Applies(election, written) || !LedgerQuota.ExceedsGuarantee(next.Document))
-            return false;
-
-        return size > Compress(next with { Document = Parse(previous)?.Document ?? new([], []) }).Length;
     }
 
     private ValueTask<V1Lease?> ReplaceAsync(

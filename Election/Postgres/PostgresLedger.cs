@@ -71,6 +71,7 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
         """;
 
     private const string Read = "SELECT key, value FROM election_ledger WHERE election = $1 AND starts_with(key, $2)";
+    private const string ReadValue = "SELECT value FROM election_ledger WHERE election = $1 AND key = $2";
     private const string ReadLog = "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position";
 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
@@ -80,6 +81,13 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             row => (Unescape(row.GetString(0)), Unescape(row.GetString(1))),
             cancellationToken))
             .ToDictionary();
+
+    public async ValueTask<string?> ReadValueAsync(string election, string key, CancellationToken cancellationToken) =>
+        (await pool.QueryAsync(
+            () => [Sql.Command(ReadValue, election, Escape(key))],
+            row => Unescape(row.GetString(0)),
+            cancellationToken))
+            .SingleOrDefault();
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {

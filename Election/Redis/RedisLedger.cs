@@ -8,15 +8,34 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class RedisLedger(RedisCalls calls)
 {
+    /// <summary>More fields than any ledger has. Redis multiplies it by ten, which must fit into 32 bits.</summary>
+    private const int PageSize = 100_000_000;
+
+    /// <summary>Whether the user may not call HSCAN. It is not tried again, because Redis logs denials.</summary>
+    private volatile bool _isScanDenied;
+
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
     {
-        var entries = await calls.ExecuteAsync(db => db.HashGetAllAsync(RedisKeys.Ledger(election)), cancellationToken);
-        return entries
-            .Select(e => KeyValuePair.Create((string)e.Name!, (string)e.Value!))
-            .Where(e => e.Key.StartsWith(prefix, StringComparison.Ordinal))
-            .ToDictionary(StringComparer.Ordinal);
+        var ledger = RedisKeys.Ledger(election);
+        var fields = await calls.ExecuteAsync(
+            async db => await TryScanAsync(db, ledger, prefix) ??
+                await db.EvaluateAsync(RedisScript.ReadPrefix, [ledger], [prefix]),
+            cancellationToken);
+        Dictionary<string, string> values = [];
+        foreach (var field in ((string[])fields!).Chunk(2))
+        {
+            // Garnet's patterns ignore case.
+            if (field[0].StartsWith(prefix, StringComparison.Ordinal))
+                values[field[0]] = field[1];
+        }
+
+        return values;
     }
+
+    public async ValueTask<string?> ReadValueAsync(string election, string key, CancellationToken cancellationToken) =>
+        (string?)await calls.ExecuteAsync(
+            db => db.ExecuteAsync("HGET", RedisKeys.Ledger(election), key), cancellationToken);
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
         ChangeAsync(term, key, [value], cancellationToken);
@@ -38,6 +57,32 @@ internal sealed class RedisLedger(RedisCalls calls)
             await calls.ExecuteAsync(db => db.ListRangeAsync(RedisKeys.Log(election, log)), cancellationToken);
         return [.. entries.Select(e => (string)e!)];
     }
+
+    /// <summary>
+    /// Filters the hash with one command, which takes the server far less time than a script. Returns null if that is
+    /// denied or incomplete, because several pages would not be one snapshot.
+    /// </summary>
+    private async Task<RedisResult?> TryScanAsync(RedisTarget db, RedisKey ledger, string prefix)
+    {
+        if (_isScanDenied)
+            return null;
+
+        var pattern = string.Concat(prefix.Select(c => c is '*' or '?' or '[' or '\\' ? $"\\{c}" : $"{c}")) + "*";
+        try
+        {
+            var page = await db.ExecuteAsync("HSCAN", ledger, 0, "MATCH", pattern, "COUNT", PageSize);
+            return (string?)page[0] == "0" ? page[1] : null;
+        }
+        catch (RedisServerException exception) when (IsScanDenied(exception.Message))
+        {
+            _isScanDenied = true;
+            return null;
+        }
+    }
+
+    private static bool IsScanDenied(string error) =>
+        error.StartsWith("NOPERM", StringComparison.Ordinal) ||
+        error.StartsWith("ERR unknown", StringComparison.Ordinal);
 
     /// <summary>Without a value, the script deletes the key.</summary>
     private ValueTask ChangeAsync(Term term, string key, RedisValue[] value, CancellationToken cancellationToken)

@@ -39,6 +39,8 @@ internal sealed class RedisScript
 
     public static RedisScript Append { get; } = new("Fence", "Append");
 
+    public static RedisScript ReadPrefix { get; } = new("ReadPrefix");
+
     public static RedisScript FencedSet { get; } = new("Fence", "FencedSet");
 
     public static RedisScript ReadCache { get; } = new("ReadCache");

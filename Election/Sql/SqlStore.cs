@@ -49,6 +49,8 @@ public static class SqlStore
                 PollPeriod = options.PollPeriod,
                 MaxPartitions = target.Dialect.MaxPartitions,
                 SeparatesEntries = true,
+                // One connection stays free for renewals.
+                MaxLedgerRequests = StatementRunner.MaxConcurrency - 1,
             })
         {
             Database = database,

@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Sql;
 internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, SqlErrors errors) : IAsyncDisposable
 {
     /// <summary>Forty nodes then fit in the default connection limit of MySQL and MariaDB.</summary>
-    private const int MaxConcurrency = 3;
+    public const int MaxConcurrency = 3;
 
     /// <summary>The limit that includes abandoned statements, which some drivers keep running.</summary>
     private const int MaxUnfinished = 8;

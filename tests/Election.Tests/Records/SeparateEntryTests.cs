@@ -71,6 +71,41 @@ public sealed class SeparateEntryTests
     });
 
     [Fact]
+    public void Combined_writes_in_flight_are_refused_once_a_newer_term_has_written() => RecordWorld.Run(async world =>
+    {
+        var (a, b) = (await JoinAsync(world, "a"), await JoinAsync(world, "b"));
+        var keys = Enumerable.Range(0, 60).Select(key => $"job-{key}").ToList();
+        await Task.WhenAll(keys.Select(key => WriteAsync(a, 1, "first", key)));
+        a.Adapter.BeforeRequest = _ => world.DelayAsync(0.01);
+        var before = WriteAsync(a, 1, "first", "other");
+        var writes = keys.ConvertAll(key => WriteAsync(a, 1, "stale", key));
+        await before;
+        // The ledger and the first entries have then been read.
+        await world.DelayAsync(0.025);
+
+        await b.WriteAsync(2, "value");
+        var seen = await b.Store.ReadAsync(RecordWorld.Election, "job-", default);
+
+        foreach (var write in writes)
+            await Assert.ThrowsAsync<StaleTermException>(() => write);
+        Assert.Equal(seen, await b.Store.ReadAsync(RecordWorld.Election, "job-", default));
+        Assert.DoesNotContain("stale", seen.Values);
+    });
+
+    [Fact]
+    public void Overlapping_normal_and_separate_writes_of_a_key_apply_in_call_order() => RecordWorld.Run(async world =>
+    {
+        var a = await JoinAsync(world, "a");
+        a.Adapter.BeforeRequest = _ => world.DelayAsync(0.01);
+
+        await Task.WhenAll(WriteAsync(a, 1, "1"), WriteAsync(a, 1, "2"), a.WriteAsync(1, "3"), WriteAsync(a, 1, "4"));
+        Assert.Equal("4", await a.ReadAsync());
+
+        await Task.WhenAll(a.WriteAsync(1, "5"), a.WriteAsync(1, "6"), WriteAsync(a, 1, "7"), a.WriteAsync(1, "8"));
+        Assert.Equal("8", await a.ReadAsync());
+    });
+
+    [Fact]
     public void A_normal_write_replaces_a_separate_value() => RecordWorld.Run(async world =>
     {
         var a = await JoinAsync(world, "a");

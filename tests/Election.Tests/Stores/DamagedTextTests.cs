@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Redis;

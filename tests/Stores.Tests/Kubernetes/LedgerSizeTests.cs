@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Stores.Kubernetes;
 using AspireElection.Tests.Servers;
 
 namespace AspireElection.Tests.Kubernetes;
@@ -28,6 +29,26 @@ public sealed class LedgerSizeTests(KubernetesServer server, ITestOutputHelper o
         Assert.Equal(100, jobs.Count(job => job is { View.ErrorSites.Count: 3, UnfinishedRuns.Count: 20 }));
         var ledger = await LeaseAsync($"{Election}.ledger");
         output.WriteLine($"{ledger!.Metadata.Annotations.Values.Sum(value => value.Length)} characters");
+    }
+
+    [Fact]
+    public async Task Overlapping_writes_of_200_job_states_share_a_few_requests()
+    {
+        var requests = 0;
+        var counter = new RequestInterceptor(_ =>
+        {
+            Interlocked.Increment(ref requests);
+            return null;
+        });
+        using var client = new k8s.Kubernetes(Server.Configuration(namespaceName: Namespace), counter);
+        await using var store = new KubernetesStore(client, Namespace, Clock);
+        var term = new Term(Election, new CandidateId("shop", "1"), 1);
+
+        await Task.WhenAll(
+            Enumerable.Range(0, 200).Select(job => store.WriteAsync(term, $"jobs/{job}", "state", default).AsTask()));
+
+        Assert.InRange(requests, 1, 50);
+        Assert.Equal(200, (await store.ReadAsync(Election, "jobs/", default)).Count);
     }
 
     private RecordDraft CreateRecord(string job, long term)

@@ -28,7 +28,7 @@ namespace AspireElection;
 /// <item>
 /// The ledger is meant for small values. The quorum store allows 1,024 characters per name, 262,144 per value and
 /// 1,048,576 per election. etcd allows 1.5 MB per request, and one request holds a whole log. Kubernetes allows 256 KiB
-/// per election after compression. The SQL and Azure Blob stores allow 2 MiB of escaped JSON per election. The
+/// per election after compression. The SQL, Azure Blob and file stores allow 2 MiB of escaped JSON per election. The
 /// last quarter of a limit per election is reserved for job states.
 /// </item>
 /// </list>

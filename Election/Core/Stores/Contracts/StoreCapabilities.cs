@@ -53,6 +53,12 @@ internal sealed record StoreCapabilities
     /// </summary>
     public Func<Term, string, string, CancellationToken, ValueTask>? WriteSeparatelyAsync { get; init; }
 
+    /// <summary>
+    /// Reads one ledger value by its election and key, and returns null if it does not exist. It fences like
+    /// <see cref="ILedger.ReadAsync"/>. Null unless that is cheaper than reading the key as a prefix.
+    /// </summary>
+    public Func<string, string, CancellationToken, ValueTask<string?>>? ReadValueAsync { get; init; }
+
     /// <summary>Null if every renewal needs the thread pool.</summary>
     public BlockingRenewal? RenewBlocking { get; init; }
 

@@ -90,8 +90,13 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public string Kind => "file";
 
-    StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock, RenewBlocking = RenewBlocking };
+    StoreCapabilities IStoreCapabilities.Capabilities => field ??= StoreCapabilities.OfKind(Kind) with
+    {
+        Clock = clock,
+        ReadValueAsync = (election, key, cancellationToken) =>
+            ReadLedgerAsync(election, ledger => ledger.Values.GetValueOrDefault(key), cancellationToken),
+        RenewBlocking = RenewBlocking,
+    };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -127,7 +132,9 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
         Fence.Forget(term);
-        return GetFiles(term.Election).Lease.ReleaseAsync(term);
+        var files = GetFiles(term.Election);
+        files.Ledger.ForgetDocument();
+        return files.Lease.ReleaseAsync(term);
     }
 
     /// <inheritdoc/>
@@ -172,18 +179,14 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(term);
-        cancellationToken.ThrowIfCancellationRequested();
-        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value, cancellationToken);
+        await WriteLedgerAsync(LedgerWrite.Set(term, key, value), cancellationToken);
     }
 
     /// <inheritdoc/>
     public async ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(term);
-        cancellationToken.ThrowIfCancellationRequested();
-        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Values.Remove(key), cancellationToken);
+        await WriteLedgerAsync(LedgerWrite.Delete(term, key), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -191,10 +194,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(term);
-        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        cancellationToken.ThrowIfCancellationRequested();
-        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep), cancellationToken);
+        await WriteLedgerAsync(LedgerWrite.Append(term, log, entry, keep), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -226,8 +226,11 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     {
         using var detached = CallerContext.Leave();
         await Fence.BeforeReadAsync(election, cancellationToken);
-        return await Use(election, files => read(files.Ledger.Read()), cancellationToken);
+        return await Use(election, files => files.Ledger.Read(read), cancellationToken);
     }
+
+    private Task WriteLedgerAsync(LedgerWrite write, CancellationToken cancellationToken) =>
+        GetFiles(write.Term.Election).Ledger.WriteAsync(write, cancellationToken);
 
     private ValueTask<T> Use<T>(string election, Func<Files, T> use, CancellationToken cancellationToken)
     {
@@ -248,7 +251,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     private TimeProvider Clock => clock;
 
     private FirstReadFence Fence => _fence ?? LazyInitializer.EnsureInitialized(
-        ref _fence, () => new(term => GetFiles(term.Election).Ledger.WriteAsync(term, static _ => { }, default)));
+        ref _fence, () => new(term => WriteLedgerAsync(LedgerWrite.Fence(term), default)));
 
     private FolderWatch Watch()
     {

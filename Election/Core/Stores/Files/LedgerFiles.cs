@@ -19,14 +19,17 @@ namespace AspireElection.Stores.Files;
 /// successor may have copied it; its writer has been superseded and must stop either way.
 /// </para>
 /// <para>
-/// Documents are flushed to disk and stay small, because they hold only job states and bounded logs. Changes that
-/// arrive during a flush are batched into the next one, so fifty jobs cost little more than one.
+/// Each write costs as much as the whole document, so <see cref="LedgerQuota"/> limits the application's values.
+/// Changes that arrive during a flush are batched into the next one, so fifty jobs cost little more than one.
 /// </para>
 /// </remarks>
 internal sealed class LedgerFiles(string path, StoreFolder folder, TimeProvider clock)
 {
     private const string FenceExtension = ".fence";
     private const string DocumentExtension = ".ledger";
+
+    /// <summary>Only the quota applies it. Job states are never refused, and a larger ledger stays usable.</summary>
+    private const int SizeLimit = 2 * 1024 * 1024;
 
     /// <summary>
     /// A ledger read has to be repeated only when the term changes during it, so few attempts are needed.
@@ -37,114 +40,100 @@ internal sealed class LedgerFiles(string path, StoreFolder folder, TimeProvider 
     private static readonly TimeSpan AbandonDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> _pending = [];
-    private Task? _writing;
+    private readonly DocumentCache _cache = new();
     private bool _isClosed;
 
-    public LedgerDocument Read()
+    /// <summary>It is only used under <see cref="_gate"/>.</summary>
+    private WriteBatcher Writes =>
+        field ??= new((writes, _) => Task.Run(() => folder.Run(() => Commit(writes)).AsTask(), CancellationToken.None));
+
+    /// <param name="query">Extracts a result that does not refer to the document.</param>
+    public T Read<T>(Func<LedgerDocument, T> query) =>
+        FindNewest() is { } newest && _cache.TryQuery(newest, query, out var result) ? result : query(Load().Document);
+
+    /// <summary>Applies a change to the ledger. The task completes when the change has been flushed to disk.</summary>
+    public async Task WriteAsync(LedgerWrite write, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using var abandon = new CancellationTokenSource();
+        Task written;
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(FileStore));
+            written = Writes.WriteAsync(write, abandon.Token);
+        }
+
+        await written.CompletesWithinAsync(Timeout.InfiniteTimeSpan, clock, cancellationToken);
+        try
+        {
+            await new ValueTask(written).WithTimeout(AbandonDelay, clock, CancellationToken.None);
+        }
+        catch (TimeoutException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Abandoned changes must not accumulate for as long as the disk stalls.
+            await abandon.CancelAsync();
+            throw new OperationCanceledException(cancellationToken);
+        }
+    }
+
+    /// <summary>Frees the memory that only speeds up the holder's calls.</summary>
+    public void ForgetDocument() => _cache.Set(null);
+
+    /// <summary>Refuses further changes. The task completes when the pending ones have been flushed.</summary>
+    public Task CloseAsync()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            return Writes.Idle;
+        }
+    }
+
+    private void Commit(IReadOnlyList<LedgerWrite> writes)
+    {
+        var term = writes[0].Term;
+        var own = (term.Token, Holder: StoreFolder.Digest(term.Candidate.ToString(), 16));
+        var file = FileOf(own, DocumentExtension);
+        ThrowIfFenced(term, own);
+        var isFirstWrite = !File.Exists(file);
+        if (isFirstWrite)
+            CreateFence(term, own);
+
+        var cached = isFirstWrite ? null : _cache.Take(file);
+        var (document, sizeBefore) = cached is null ? Load() : new(cached.Document, cached.Json.WrittenCount);
+        foreach (var write in writes)
+            write.ApplyTo(document);
+
+        var json = cached?.Json ?? new();
+        json.ResetWrittenCount();
+        using (var writer = new Utf8JsonWriter(json))
+            JsonSerializer.Serialize(writer, document, FileJson.Default.LedgerDocument);
+
+        LedgerQuota.Enforce(writes, document, SizeLimit, () => json.WrittenCount, () => sizeBefore);
+        folder.Replace(file, json.WrittenSpan, durable: true);
+        ThrowIfFenced(term, own);
+        _cache.Set(new(document, json));
+        if (isFirstWrite)
+            RemoveBelow(own.Token);
+    }
+
+    private StoredDocument Load()
     {
         for (var attempt = 1; ; attempt++)
         {
-            var newest = Names(DocumentExtension).OrderByDescending(name => name.Token).FirstOrDefault();
-            if (newest == default)
-                return new LedgerDocument([], []);
-            if (SharedFile.TryRead(FileOf(newest, DocumentExtension)) is { } text)
-                return Parse(newest, text);
+            if (FindNewest() is not { } newest)
+                return new(new([], []), 0);
+            if (SharedFile.TryRead(newest) is { } text)
+                return new(Parse(newest, text), text.Length);
             if (attempt == MaxReadAttempts)
                 throw new IOException($"The ledger file in '{path}' was repeatedly deleted while it was being read.");
         }
     }
 
-    /// <summary>Applies a change to the ledger. The task completes when the change has been flushed to disk.</summary>
-    public async Task WriteAsync(Term term, Action<LedgerDocument> change, CancellationToken cancellationToken)
-    {
-        var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_pending)
-        {
-            ObjectDisposedException.ThrowIf(_isClosed, typeof(FileStore));
-            _pending.Add((term, change, written));
-            _writing ??= DetachedTask.Start(() => Task.Run(WritePendingAsync));
-        }
-
-        await written.Task.CompletesWithinAsync(Timeout.InfiniteTimeSpan, clock, cancellationToken);
-        try
-        {
-            await new ValueTask(written.Task).WithTimeout(AbandonDelay, clock, CancellationToken.None);
-        }
-        catch (TimeoutException) when (cancellationToken.IsCancellationRequested)
-        {
-            // Abandoned changes must not accumulate for as long as the disk stalls.
-            lock (_pending)
-                _pending.RemoveAll(w => w.Written == written);
-            throw new OperationCanceledException(cancellationToken);
-        }
-    }
-
-    /// <summary>Refuses further changes. The task completes when the pending ones have been flushed.</summary>
-    public Task CloseAsync()
-    {
-        lock (_pending)
-        {
-            _isClosed = true;
-            return _writing ?? Task.CompletedTask;
-        }
-    }
-
-    private Task WritePendingAsync()
-    {
-        while (true)
-        {
-            List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> batch;
-            lock (_pending)
-            {
-                // Batch ledger writes by term, because an older term may still be writing and each term is fenced
-                // separately.
-                batch = [.. _pending.Where(w => w.Term == _pending[0].Term)];
-                if (batch.Count == 0)
-                {
-                    _writing = null;
-                    return Task.CompletedTask;
-                }
-
-                _pending.RemoveAll(batch.Contains);
-            }
-
-            try
-            {
-                folder.Use(() =>
-                {
-                    Write(batch[0].Term, document => batch.ForEach(w => w.Change(document)));
-                    return true;
-                });
-                batch.ForEach(w => w.Written.SetResult());
-            }
-            catch (Exception exception)
-            {
-                batch.ForEach(w => w.Written.SetException(exception));
-            }
-        }
-    }
-
-    private void Write(Term term, Action<LedgerDocument> change)
-    {
-        lock (_gate)
-        {
-            var own = (term.Token, Holder: StoreFolder.Digest(term.Candidate.ToString(), 16));
-            ThrowIfFenced(term, own);
-            var isFirstWrite = !File.Exists(FileOf(own, DocumentExtension));
-            if (isFirstWrite)
-                CreateFence(term, own);
-            var document = Read();
-            change(document);
-            folder.Replace(
-                FileOf(own, DocumentExtension),
-                JsonSerializer.Serialize(document, FileJson.Default.LedgerDocument),
-                durable: true);
-            ThrowIfFenced(term, own);
-            if (isFirstWrite)
-                RemoveBelow(own.Token);
-        }
-    }
+    private string? FindNewest() => Names(DocumentExtension)
+        .OrderByDescending(name => name.Token)
+        .Select(name => FileOf(name, DocumentExtension))
+        .FirstOrDefault();
 
     private void CreateFence(Term term, (long Token, string Holder) own)
     {
@@ -183,7 +172,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder, TimeProvider 
         }
     }
 
-    private LedgerDocument Parse((long Token, string Holder) name, string text)
+    private static LedgerDocument Parse(string file, string text)
     {
         try
         {
@@ -192,8 +181,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder, TimeProvider 
         catch (JsonException exception)
         {
             // A corrupt ledger must not be treated as empty, because jobs would run a second time.
-            throw new IOException(
-                $"The ledger '{FileOf(name, DocumentExtension)}' is damaged: {exception.Message}", exception);
+            throw new IOException($"The ledger '{file}' is damaged: {exception.Message}", exception);
         }
     }
 
@@ -210,4 +198,6 @@ internal sealed class LedgerFiles(string path, StoreFolder folder, TimeProvider 
 
     private string FileOf((long Token, string Holder) name, string extension) =>
         Path.Combine(path, string.Create(CultureInfo.InvariantCulture, $"{name.Token:D16}~{name.Holder}{extension}"));
+
+    private readonly record struct StoredDocument(LedgerDocument Document, int Size);
 }

@@ -77,11 +77,15 @@ internal sealed class StoreFolder
     public static string UniqueName() =>
         string.Create(CultureInfo.InvariantCulture, $"{ProcessNonce}.{Interlocked.Increment(ref _nameCounter)}");
 
+    /// <summary>Replaces a text file atomically.</summary>
+    public void Replace(string path, string text, bool durable = false) =>
+        Replace(path, Encoding.UTF8.GetBytes(text), durable);
+
     /// <summary>Replaces a file atomically, so that readers see either the old or the new content.</summary>
     /// <param name="path">The path of the file.</param>
-    /// <param name="text">The new content.</param>
+    /// <param name="content">The new content.</param>
     /// <param name="durable">Whether the content must survive a machine crash.</param>
-    public void Replace(string path, string text, bool durable = false)
+    public void Replace(string path, ReadOnlySpan<byte> content, bool durable)
     {
         Directory.CreateDirectory(_temporary);
         Sweep();
@@ -90,7 +94,7 @@ internal sealed class StoreFolder
         {
             using (var stream = new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None))
             {
-                stream.Write(Encoding.UTF8.GetBytes(text));
+                stream.Write(content);
                 if (durable)
                     stream.Flush(flushToDisk: true);
             }

@@ -37,7 +37,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     public string Kind => "memory";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock, ReadValueAsync = ReadValueAsync };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -164,6 +164,12 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
 
     /// <summary>Returns the number of candidates in the queue.</summary>
     internal int CountWaiters(string election) => GetElection(election).Lease.WaiterCount;
+
+    private ValueTask<string?> ReadValueAsync(string election, string key, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return ValueTask.FromResult(GetElection(election).Read(d => d.Values.GetValueOrDefault(key)));
+    }
 
     private Election GetElection(string name)
     {

@@ -35,6 +35,9 @@ public sealed class RecordStoreOptions
     /// </summary>
     internal bool SeparatesEntries { get; init; }
 
+    /// <summary>How many ledger requests may be in flight, and thus ahead of a renewal in the adapter.</summary>
+    internal int MaxLedgerRequests { get; init; } = 16;
+
     internal static IEnumerable<string> ValidatePollPeriod(TimeSpan period)
     {
         if (period < MinPollPeriod || period > MaxPollPeriod)

@@ -18,6 +18,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     /// <summary>Called with the election's name before its ledger is read.</summary>
     public Action<string>? OnRead { get; set; }
 
+    /// <summary>Called with the entries that a read of a ledger has returned.</summary>
+    public Action<IReadOnlyDictionary<string, string>>? OnEntriesRead { get; set; }
+
     /// <summary>Called with the election's name before each write to a ledger.</summary>
     public Action<string>? OnWrite { get; set; }
 
@@ -121,7 +124,15 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     {
         OnRead?.Invoke(election);
         ThrowIfFailing();
-        return store.ReadAsync(election, prefix, cancellationToken);
+        var read = store.ReadAsync(election, prefix, cancellationToken);
+        return OnEntriesRead is { } report ? ReportAsync() : read;
+
+        async ValueTask<IReadOnlyDictionary<string, string>> ReportAsync()
+        {
+            var entries = await read;
+            report(entries);
+            return entries;
+        }
     }
 
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)

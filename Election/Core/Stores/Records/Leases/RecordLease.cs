@@ -35,6 +35,10 @@ internal sealed class RecordLease
     /// <summary>The timeout of a request under <see cref="Schedule"/>.</summary>
     public TimeSpan Timeout => _client.TimeoutFor(Schedule.LeaseDuration);
 
+    /// <summary>Whether a term holds the lease by the latest known state. It decides nothing about safety.</summary>
+    public bool SeemsHeldUnder(Term term) => _latest is { } latest && latest.Lease.IsHeldUnder(term) &&
+        _client.Clock.GetTimestamp() < latest.FreeAt(_client.Clock);
+
     public PollSchedule UseScheduleOf(Candidacy candidacy) =>
         _schedule = new PollSchedule(_pollPeriod, candidacy.RetryPeriod, candidacy.LeaseDuration);
 

@@ -37,40 +37,29 @@ internal sealed record LedgerContent(
     public bool Rejects(Term term) =>
         Token > term.Token || (Token == term.Token && new CandidateId(NodeId, Incarnation) != term.Candidate);
 
-    /// <summary>Applies the change to a copy, because the cached record must survive a failed write.</summary>
-    public LedgerContent With(Term term, Action<LedgerDocument> change)
+    /// <summary>Returns this content with a new last writer.</summary>
+    public LedgerContent With(Term term) =>
+        this with { Token = term.Token, NodeId = term.Candidate.NodeId, Incarnation = term.Candidate.Incarnation };
+
+    /// <summary>Applies writes of one term to a copy. Each decides where the later values of its key are.</summary>
+    /// <exception cref="ArgumentException">The writes break <see cref="LedgerQuota"/>.</exception>
+    public LedgerContent With(IReadOnlyList<LedgerWrite> writes)
     {
         var copy = new LedgerDocument(new(Values), Logs.ToDictionary(log => log.Key, log => log.Value.ToList()));
-        change(copy);
-        return new(term.Token, term.Candidate.NodeId, term.Candidate.Incarnation, copy.Values, copy.Logs)
-        {
-            Separate = Separate,
-        };
-    }
+        foreach (var write in writes)
+            write.ApplyTo(copy);
 
-    /// <summary>Sets a value, and whether later values of its key are in a separate record.</summary>
-    public LedgerContent With(Term term, string key, string value, bool isSeparate) =>
-        With(term, ledger => ledger.Values[key] = value) with
-        {
-            Separate = isSeparate ? [.. (Separate ?? []).Union([key])] : Separate?.Except([key]).ToList(),
-        };
-
-    public LedgerContent Without(Term term, string key) =>
-        With(term, ledger => ledger.Values.Remove(key)) with { Separate = Separate?.Except([key]).ToList() };
-
-    /// <summary>Returns this content, unless the write that has produced it breaks <see cref="LedgerQuota"/>.</summary>
-    /// <exception cref="ArgumentException">The write is refused.</exception>
-    public LedgerContent WithinQuota(string election, LedgerName written, LedgerContent before)
-    {
-        if (!LedgerQuota.Applies(election, written) || !LedgerQuota.ExceedsGuarantee(new(Values, Logs)))
-            return this;
+        var replacing = writes.Where(write => write.Kind is LedgerWriteKind.Set or LedgerWriteKind.Delete);
+        var separate = Separate?.Except(replacing.Select(write => write.Target.Name));
+        if (writes[0].Kind == LedgerWriteKind.SetSeparately)
+            separate = (separate ?? []).Union(writes.Select(write => write.Target.Name));
 
         // A new term's name is no growth of the application's values.
-        var size = Measure();
-        var isRefused = LedgerQuota.ReachesReserve(size, RecordFormat.MaxLength) &&
-            size > (this with { Values = before.Values, Logs = before.Logs }).Measure();
-        return isRefused ? throw LedgerQuota.CreateException(election, size, RecordFormat.MaxLength) : this;
+        var before = With(writes[0].Term);
+        var after = before with { Values = copy.Values, Logs = copy.Logs, Separate = separate?.ToList() };
+        LedgerQuota.Enforce(writes, copy, RecordFormat.MaxLength, after.Measure, before.Measure);
+        return after;
     }
 
-    private int Measure() => JsonSerializer.SerializeToUtf8Bytes(this, RecordJson.Default.LedgerContent).Length;
+    private long Measure() => JsonSerializer.SerializeToUtf8Bytes(this, RecordJson.Default.LedgerContent).Length;
 }

@@ -12,6 +12,9 @@ internal sealed class SeparateEntries(RecordClient client, string election)
     /// <summary>This many job histories stay far below a server's limit for one statement.</summary>
     private const int BatchSize = 50;
 
+    /// <summary>More concurrent requests would only wait for a turn, in front of those of other elections.</summary>
+    private const int MaxSingleWrites = 4;
+
     /// <summary>Omits the keys whose records are missing or damaged.</summary>
     public async Task<Dictionary<string, string>> ReadAsync(IEnumerable<string> keys)
     {
@@ -28,47 +31,70 @@ internal sealed class SeparateEntries(RecordClient client, string election)
         return values;
     }
 
-    /// <param name="term">The writer.</param>
-    /// <param name="key">The key in the ledger.</param>
-    /// <param name="value">The new value, or null to keep the stored one.</param>
-    /// <param name="cancellationToken">Prevents further writes.</param>
-    /// <returns>False if the term is stale.</returns>
-    public async Task<bool> TryWriteAsync(Term term, string key, string? value, CancellationToken cancellationToken) =>
-        (await new SharedRecord<EntryContent>(client, NameOf(key)) { ReadsImmediately = true }.UpdateAsync(
-            entry => entry.Rejects(term) ? null : EntryContent.Of(term, value ?? entry.Value),
-            UpdateMode.Contended,
-            RequestTimeout.Max,
-            cancellationToken)).IsWritten;
+    /// <summary>Makes the entries refuse earlier terms.</summary>
+    /// <exception cref="StaleTermException">This term is stale.</exception>
+    public Task FenceAsync(Term term, IEnumerable<string> keys, CancellationToken cancellationToken) =>
+        WriteAsync(term, keys.Select(key => new EntryChange(key, null)), static _ => { }, cancellationToken);
 
-    /// <summary>Makes the entries refuse earlier terms. Returns false if this term is stale.</summary>
-    public async Task<bool> TryFenceAsync(Term term, IEnumerable<string> keys, CancellationToken cancellationToken)
+    /// <param name="term">The writer.</param>
+    /// <param name="changes">The changes, with distinct keys.</param>
+    /// <param name="onWritten">Called with each key whose write the server has acknowledged.</param>
+    /// <param name="cancellationToken">Prevents further writes.</param>
+    /// <exception cref="StaleTermException">The term is stale.</exception>
+    public async Task WriteAsync(
+        Term term, IEnumerable<EntryChange> changes, Action<string> onWritten, CancellationToken cancellationToken)
     {
-        foreach (var batch in keys.Chunk(BatchSize))
+        foreach (var batch in changes.Chunk(BatchSize))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            List<RecordUpdate> updates =
-            [
-                .. from entry in await ReadBatchAsync(batch)
-                   where entry.Envelope?.Content.Rejects(term) == false
-                   select new RecordUpdate(KeyOf(entry.Key), Fence(entry.Envelope!), entry.Version),
-            ];
-            var written = updates.Count > 0 ? await client.SendUpdatesAsync(updates, RequestTimeout.Max) : null;
-            foreach (var key in batch.Where(key => written?.ContainsKey(KeyOf(key)) != true))
-            {
-                if (!await TryWriteAsync(term, key, null, cancellationToken))
-                    return false;
-            }
+            var written = batch.Length > 1 ? await UpdateTogetherAsync(term, batch) : [];
+            written.ForEach(onWritten);
+            // An adapter creates records one at a time, and a conflict needs a new read.
+            foreach (var rest in batch.ExceptBy(written, change => change.Key).Chunk(MaxSingleWrites))
+                await Task.WhenAll(rest.Select(WriteOneAsync));
         }
 
-        return true;
+        async Task WriteOneAsync(EntryChange change)
+        {
+            var record = new SharedRecord<EntryContent>(client, NameOf(change.Key)) { ReadsImmediately = true };
+            var result = await record.UpdateAsync(
+                entry => entry.Rejects(term) ? null : change.ApplyTo(entry, term),
+                UpdateMode.Contended,
+                RequestTimeout.Max,
+                cancellationToken);
+            if (!result.IsWritten)
+                throw new StaleTermException(term);
 
-        string Fence(Envelope<EntryContent> old) => RecordFormat.Serialize(new Envelope<EntryContent>(
-            RecordFormat.Current, old.Sequence + 1, client.CreateId(), EntryContent.Of(term, old.Content.Value)));
+            onWritten(change.Key);
+        }
+    }
+
+    /// <summary>Updates the entries that exist and accept the term, and returns the keys that were written.</summary>
+    private async Task<List<string>> UpdateTogetherAsync(Term term, EntryChange[] changes)
+    {
+        var byKey = changes.ToDictionary(change => change.Key);
+        List<RecordUpdate> updates =
+        [
+            .. from entry in await ReadBatchAsync([.. byKey.Keys])
+               where entry.Envelope?.Content.Rejects(term) == false
+               select new RecordUpdate(KeyOf(entry.Key), Serialize(entry.Envelope!, byKey[entry.Key]), entry.Version),
+        ];
+        if (updates.Count == 0)
+            return [];
+
+        using var turn = await client.EnterLedgerQueueAsync();
+        var versions = await client.SendUpdatesAsync(updates, RequestTimeout.Max);
+        return [.. byKey.Keys.Where(key => versions.ContainsKey(KeyOf(key)))];
+
+        string Serialize(Envelope<EntryContent> old, EntryChange change) => RecordFormat.Serialize(
+            new Envelope<EntryContent>(
+                RecordFormat.Current, old.Sequence + 1, client.CreateId(), change.ApplyTo(old.Content, term)));
     }
 
     private async Task<IEnumerable<(string Key, string Version, Envelope<EntryContent>? Envelope)>> ReadBatchAsync(
         string[] keys)
     {
+        using var turn = await client.EnterLedgerQueueAsync();
         var records = await client.SendReadAsync([.. keys.Select(KeyOf).Distinct()], RequestTimeout.Max);
         return from key in keys
                let record = records.GetValueOrDefault(KeyOf(key))
@@ -81,4 +107,11 @@ internal sealed class SeparateEntries(RecordClient client, string election)
         $"{election}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)), 0, 10)}";
 
     private string KeyOf(string key) => $"{NameOf(key)}.{EntryContent.Name}";
+}
+
+/// <param name="Key">The key in the ledger.</param>
+/// <param name="Value">The new value, or null to keep the stored one.</param>
+internal sealed record EntryChange(string Key, string? Value)
+{
+    public EntryContent ApplyTo(EntryContent entry, Term term) => EntryContent.Of(term, Value ?? entry.Value);
 }

@@ -30,10 +30,12 @@ internal sealed class RecordClient
     private readonly Func<long> _nextRandom;
     private readonly RequestBatcher<string, StoredRecord> _reads;
     private readonly RequestBatcher<string, StoredRecord> _partitionReads;
+    private readonly RequestBatcher<string, StoredRecord> _ledgerReads;
     private readonly RequestBatcher<RecordUpdate, string> _renewals;
     private readonly RequestBatcher<RecordUpdate, string> _campaigns;
     private readonly Turnstile _writeQueue = new(MaxQueuedWrites);
     private readonly Turnstile _campaignQueue = new(1);
+    private readonly Turnstile _ledgerQueue;
     private int _waitingPartitions;
     private readonly SharedCall<DateTimeOffset?> _timeRequest = new();
     private volatile bool _isClosed;
@@ -43,9 +45,12 @@ internal sealed class RecordClient
         (_records, Clock, _nextRandom) = (records, clock, nextRandom);
         (Kind, _minTimeout) = (options.Kind, options.MinRequestTimeout);
         Time = new ServerTime(clock);
-        (_reads, _partitionReads) = (new(clock, ReadBurst, SendReadAsync), new(clock, 0, SendReadAsync));
-        _renewals = new(clock, 0, SendUpdatesAsync);
-        _campaigns = new(clock, 0, async (updates, timeout) =>
+        _ledgerQueue = new(options.MaxLedgerRequests);
+        _reads = new(new RequestPace(clock, ReadBurst).WaitAsync, SendReadAsync);
+        _partitionReads = new(new RequestPace(clock, 0).WaitAsync, SendReadAsync);
+        _ledgerReads = new(EnterLedgerQueueAsync, SendReadAsync);
+        _renewals = new(new RequestPace(clock, 0).WaitAsync, SendUpdatesAsync);
+        _campaigns = new(new RequestPace(clock, 0).WaitAsync, async (updates, timeout) =>
         {
             using var turn = await _campaignQueue.TryEnterAsync(CancellationToken.None);
             return await SendUpdatesAsync(updates, timeout);
@@ -78,6 +83,17 @@ internal sealed class RecordClient
     public Task<StoredRecord?> ReadAsync(string key, bool isPartition, TimeSpan timeout) => isPartition
         ? _partitionReads.SendAsync(key, key, timeout)
         : WaitAsync(_reads.SendAsync(key, key, timeout), timeout + BatchInterval + ErrorGrace);
+
+    /// <summary>Reads a ledger or an entry as soon as it has a turn, together with others that wait for one.</summary>
+    public Task<StoredRecord?> ReadImmediatelyAsync(string key, TimeSpan timeout) =>
+        _ledgerReads.SendAsync(key, key, timeout);
+
+    /// <summary>Waits for a turn among the ledger requests that are not paced. Renewals never wait for one.</summary>
+    public async Task<IDisposable?> EnterLedgerQueueAsync()
+    {
+        using var limit = new CancellationTokenSource(RequestTimeout.Max, Clock);
+        return await _ledgerQueue.TryEnterAsync(limit.Token) ?? throw CreateTimeoutException(RequestTimeout.Max);
+    }
 
     /// <summary>Writes a partition's lease together with others. Renewals do not wait for campaigns.</summary>
     public Task<string?> UpdateAsync(RecordUpdate update, bool isOwner, TimeSpan timeout) =>

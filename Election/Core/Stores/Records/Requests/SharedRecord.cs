@@ -50,8 +50,11 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     public bool IsPartition { get; } =
         PartitionElections.IsPartitioned(election) && !PartitionElections.IsPlan(election);
 
-    /// <summary>Whether reads bypass the rate limit, because each follows another that has already waited.</summary>
+    /// <summary>Whether reads bypass the rate limit of polls, because work is waiting for them.</summary>
     public bool ReadsImmediately { get; init; }
+
+    /// <summary>Whether an unchanged record is parsed only once, which keeps its content in memory.</summary>
+    public bool KeepsParsed { get; init; } = onLatest is not null;
 
     /// <summary>Whether the last read found the record damaged or in a newer format.</summary>
     public bool IsUnreadable => _isUnreadable;
@@ -60,10 +63,12 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     {
         var before = _latest;
         var stored = ReadsImmediately
-            ? (await client.SendReadAsync([_key], timeout)).GetValueOrDefault(_key)
+            ? await client.ReadImmediatelyAsync(_key, timeout)
             : await client.ReadAsync(_key, IsPartition, timeout);
         return Cache(before, Parse(stored));
     }
+
+    public void ForgetParsed() => _parsed = null;
 
     /// <summary>Waits for a turn if a write that replaces this version needs a separate request.</summary>
     public async ValueTask<IDisposable?> EnterWriteQueueAsync(RecordView<T> basis, CancellationToken cancellation) =>
@@ -86,6 +91,7 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
         var (value, before) = (RecordFormat.Serialize(envelope), _latest);
         try
         {
+            using var turn = content is LedgerContent or EntryContent ? await client.EnterLedgerQueueAsync() : null;
             var write = IsCombined(basis)
                 ? client.UpdateAsync(new(_key, value, basis.Version!), isOwner, timeout)
                 : client.WriteAsync(_key, value, basis.Version, timeout);
@@ -200,7 +206,7 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
 
     private Envelope<T>? Remember(string text, Envelope<T>? envelope)
     {
-        _parsed = onLatest is null || envelope is null ? null : new(text, envelope);
+        _parsed = !KeepsParsed || envelope is null ? null : new(text, envelope);
         return envelope;
     }
 

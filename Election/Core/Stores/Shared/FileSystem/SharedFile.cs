@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace AspireElection.Stores;
@@ -29,6 +30,8 @@ internal static class SharedFile
 
     private const int MaxDelayMilliseconds = 100;
 
+    private const int BufferSize = 64 * 1024;
+
     private const int SharingViolation = unchecked((int)0x80070020);
     private const int LockViolation = unchecked((int)0x80070021);
     private const int DeletePending = unchecked((int)0x8007012F);
@@ -36,15 +39,30 @@ internal static class SharedFile
     /// <summary>Returns the content of a file, or null if the file does not exist.</summary>
     public static string? TryRead(string path) => Retry(() =>
     {
-        try
-        {
-            using var reader = new StreamReader(
-                new FileStream(path, FileMode.Open, FileAccess.Read, Unrestricted, bufferSize: 0), Encoding.UTF8);
-            return reader.ReadToEnd();
-        }
-        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
-        {
+        using var file = TryOpen(path);
+        if (file is null)
             return null;
+
+        using var reader = new StreamReader(file, Encoding.UTF8);
+        return reader.ReadToEnd();
+    });
+
+    /// <summary>Returns whether a file exists and has exactly the given bytes.</summary>
+    public static bool HasContent(string path, ReadOnlyMemory<byte> content) => Retry(() =>
+    {
+        using var file = TryOpen(path);
+        if (file is null)
+            return false;
+
+        using var buffer = MemoryPool<byte>.Shared.Rent(BufferSize);
+        var expected = content.Span;
+        while (true)
+        {
+            var read = buffer.Memory.Span[..file.Read(buffer.Memory.Span)];
+            if (read.IsEmpty || !expected.StartsWith(read))
+                return read.IsEmpty && expected.IsEmpty;
+
+            expected = expected[read.Length..];
         }
     });
 
@@ -120,6 +138,18 @@ internal static class SharedFile
             HResult: SharingViolation or LockViolation
             or DeletePending
         };
+
+    private static FileStream? TryOpen(string path)
+    {
+        try
+        {
+            return new FileStream(path, FileMode.Open, FileAccess.Read, Unrestricted, bufferSize: 0);
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }
 
     private static bool IsBusy(Exception failure) => OperatingSystem.IsWindows() && IsBusyOnWindows(failure);
 

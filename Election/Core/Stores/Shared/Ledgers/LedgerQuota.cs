@@ -35,7 +35,37 @@ internal static class LedgerQuota
         return values + logs + growth > GuaranteedSize;
     }
 
-    public static ArgumentException CreateException(string election, long size, long limit) => new(
+    /// <summary>
+    /// Refuses the application's writes if they leave a ledger in its reserve. A single write is let through unless it
+    /// makes the ledger larger, which <see cref="WriteBatcher"/> finds out by splitting a refused batch.
+    /// </summary>
+    /// <param name="writes">The writes of one term.</param>
+    /// <param name="document">The ledger after the writes.</param>
+    /// <param name="limit">The store's limit.</param>
+    /// <param name="measure">Returns the stored size after the writes.</param>
+    /// <param name="measureBefore">Returns the stored size of the previous content.</param>
+    /// <exception cref="ArgumentException">The writes are refused.</exception>
+    public static void Enforce(
+        IReadOnlyList<LedgerWrite> writes,
+        LedgerDocument document,
+        long limit,
+        Func<long> measure,
+        Func<long> measureBefore)
+    {
+        var election = writes[0].Term.Election;
+        var additions = writes.Where(write => write.Kind is LedgerWriteKind.Set or LedgerWriteKind.Append);
+        if (!additions.Any(write => Applies(election, write.Target)))
+            return;
+
+        var size = measure();
+        if (!ReachesReserve(size, limit) || !ExceedsGuarantee(document))
+            return;
+
+        if (writes.Count > 1 || size > measureBefore())
+            throw CreateException(election, size, limit);
+    }
+
+    private static ArgumentException CreateException(string election, long size, long limit) => new(
         FormattableString.Invariant($"The ledger of election '{election}' is limited to {limit:N0} characters as ") +
         FormattableString.Invariant($"stored, and this write would make it {size:N0}. {Advice}"));
 }

@@ -19,7 +19,8 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
 
     public string Kind => store.Kind;
 
-    public StoreCapabilities Capabilities => StoreCapabilities.Of(store);
+    /// <summary>Checkpoints are read through <see cref="ReadAsync"/>, where the checkers see them.</summary>
+    public StoreCapabilities Capabilities => StoreCapabilities.Of(store) with { ReadValueAsync = null };
 
     /// <summary>When the process first received a plan of each planning election.</summary>
     public Dictionary<string, long> FirstPlanAt { get; } = [];

@@ -84,6 +84,7 @@ internal sealed class RedisClient
         "get_Multiplexer" => Multiplexer,
         "ScriptEvaluateAsync" => EvaluateAsync((byte[])args[0]!, (RedisKey[])args[1]!, (RedisValue[])args[2]!),
         "HashGetAllAsync" => ReadAsync((RedisKey)args[0]!),
+        "ExecuteAsync" => ExecuteAsync((string)args[0]!, (object[])args[1]!),
         _ => throw new NotSupportedException(method),
     };
 
@@ -118,6 +119,9 @@ internal sealed class RedisClient
         var fields = (object[])(await RequestAsync("read", () => _server.Execute("HGETALL", key!)))!;
         return [.. fields.Cast<string>().Chunk(2).Select(f => new HashEntry(f[0], f[1]))];
     }
+
+    private Task<RedisResult> ExecuteAsync(string command, object[] arguments) => RequestAsync(
+        "read", () => Result(_server.Execute(command, [.. arguments.Select(argument => $"{argument}")])));
 
     private async Task<T> RequestAsync<T>(string operation, Func<T> atServer)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Enumeration;
 
 namespace AspireElection.Tests.Histories;
 
@@ -31,6 +32,7 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
         "HGET" => Hash(args[0]).GetValueOrDefault(args[1]),
         "HMGET" => args[1..].Select(object? (field) => Hash(args[0]).GetValueOrDefault(field)).ToArray(),
         "HGETALL" => Hash(args[0]).SelectMany(f => new object[] { f.Key, f.Value }).ToArray(),
+        "HSCAN" => new object[] { "0", Scan(args[0], pattern: args[3]) },
         "HLEN" => (long)Hash(args[0]).Count,
         "HSET" => args[1..].Chunk(2).LongCount(f => Put(Hash(args[0]), f[0], f[1])),
         "HSETNX" => Hash(args[0]).TryAdd(args[1], args[2]) ? 1L : 0L,
@@ -46,6 +48,12 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
     };
 
     private long Milliseconds => microseconds() / 1000;
+
+    private object[] Scan(string key, string pattern) =>
+    [
+        .. Hash(key).Where(field => FileSystemName.MatchesSimpleExpression(pattern, field.Key, ignoreCase: false))
+            .SelectMany(field => new object[] { field.Key, field.Value }),
+    ];
 
     private T? Find<T>(string key)
         where T : class
