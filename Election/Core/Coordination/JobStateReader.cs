@@ -26,6 +26,28 @@ internal static class JobStateReader
         ILedger ledger, string election, IReadOnlyList<JobState> initial, CancellationToken cancellationToken)
     {
         var entries = await ledger.ReadAsync(election, JobState.KeyPrefix, cancellationToken);
+        return await CombineAsync(ledger, election, entries, initial, cancellationToken);
+    }
+
+    /// <summary>Reads one job without the records of the others. Returns null unless a term's catalog has it.</summary>
+    public static async Task<JobState?> ReadListedAsync(
+        ILedger ledger, string election, JobState initial, long term, CancellationToken cancellationToken)
+    {
+        var reads = await Task.WhenAll(
+            ledger.ReadAsync(election, JobState.KeyPrefix + initial.Job, cancellationToken).AsTask(),
+            ledger.ReadAsync(election, JobCatalog.Key, cancellationToken).AsTask());
+        var entries = reads.SelectMany(read => read).ToDictionary(StringComparer.Ordinal);
+        var stored = await CombineAsync(ledger, election, entries, [initial], cancellationToken);
+        return stored.Jobs.FirstOrDefault(state => state.Job == initial.Job && state.View.Listed?.Term == term);
+    }
+
+    private static async Task<StoredWork> CombineAsync(
+        ILedger ledger,
+        string election,
+        IReadOnlyDictionary<string, string> entries,
+        IReadOnlyList<JobState> initial,
+        CancellationToken cancellationToken)
+    {
         var states = entries.Keys.Select(key => key[JobState.KeyPrefix.Length..])
             .Where(job => job != MigrationJob.JobName && IsStateKey(job))
             .Select(job => Describe(job, RecordReader.Read(entries, job), initial))

@@ -11,6 +11,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using AspireElection.Caching;
 using System.Text.RegularExpressions;
 
 namespace AspireElection.Tests.Caching;
@@ -169,6 +170,27 @@ public sealed partial class CacheJsonTests
         Lossy("JsonNode", (settings, new JsonObject { ["secret"] = 1 }));
         Lossy("JsonNode", new() { ["secret"] = 1 }, JsonSerializerOptions.Web.GetTypeInfo(typeof(JsonObject))
             as JsonTypeInfo<JsonObject>);
+    }
+
+    [Fact]
+    public void A_parsed_node_is_compared_without_creating_its_children()
+    {
+        var text = $"[{string.Join(',', Enumerable.Repeat("""{"a":{"b":[1]}}""", 2000))}]";
+        var (loaded, copy) = (JsonNode.Parse(text)!, JsonNode.Parse(text)!);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.True(JsonNodes.AreEqual(loaded, copy));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, text.Length * 20);
+    }
+
+    [Fact]
+    public void A_parsed_node_is_not_shared_if_an_added_object_treats_case_differently()
+    {
+        var node = JsonNode.Parse("""{"a":[{"b":1}]}""")!;
+        node["a"]![0]!["c"] = JsonNode.Parse("""{"d":1}""", new() { PropertyNameCaseInsensitive = true });
+
+        Lossy("JsonNode", node);
     }
 
     [Fact]

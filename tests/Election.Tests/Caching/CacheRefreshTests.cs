@@ -39,6 +39,28 @@ public sealed partial class CacheRefreshTests : SimulatedHostTests
         Assert.Equal(["leader", "leader"], _loads);
     });
 
+    [Fact]
+    public void A_single_refresh_starts_its_load_without_a_delay_and_a_follower_reads_the_value_once() =>
+        Run(async () =>
+        {
+            await using Replica leader = await WarmAsync("leader"), follower = await WarmAsync("follower");
+            await World.DelayAsync(TimeSpan.FromSeconds(5));
+
+            var refresh = RefreshAsync(leader);
+            // The run first checks Redis, which takes up to 8 ms here.
+            await World.DelayAsync(TimeSpan.FromMilliseconds(9));
+            Assert.Equal(2, _loads.Count);
+
+            await World.DelayAsync(_loadTime - Moment);
+            var (checks, transfers) = (Redis.Checks, Redis.Transfers);
+            await refresh;
+            await World.DelayAsync(Moment);
+
+            Assert.Equal(transfers + 1, Redis.Transfers);
+            // The leader checks after its own message, and its refresh polls once.
+            Assert.InRange(Redis.Checks - checks, 0, 2);
+        });
+
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]

@@ -26,7 +26,9 @@ internal sealed class HostStop(IHostApplicationLifetime? lifetime = null, TimeSp
     /// <summary>Completes when the host has stopped, or is being disposed.</summary>
     public Task Completed => _completed.Task;
 
-    public bool IsRequested => Begun.IsCompleted || lifetime?.ApplicationStopping.IsCancellationRequested == true;
+    public CancellationToken ApplicationStopping => lifetime?.ApplicationStopping ?? default;
+
+    public bool IsRequested => Begun.IsCompleted || ApplicationStopping.IsCancellationRequested;
 
     /// <summary>Returns how long canceled code may keep running before it counts as hung.</summary>
     public TimeSpan GetHangLimit(TimeSpan drainLimit)

@@ -94,8 +94,16 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     public async Task<(JobState State, bool IsPartitioned)> FindAsync(string job, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(job);
-        var jobs = await JobStateReader.ReadAllAsync(
-            context.Store, context.Election, controller.Prepare().InitialStates, cancellationToken);
+        var initial = controller.Prepare().InitialStates;
+        if (initial.Find(state => state.Job == job) is { } own && controller.LeaderTerm is { } term)
+        {
+            var listed =
+                await JobStateReader.ReadListedAsync(context.Store, context.Election, own, term, cancellationToken);
+            if (listed is not null)
+                return (listed, false);
+        }
+
+        var jobs = await JobStateReader.ReadAllAsync(context.Store, context.Election, initial, cancellationToken);
         var recorded = jobs.FirstOrDefault(state => state.Job == job);
         // A job that has become partitioned still has its old record, which a later leader marks as removed.
         if (recorded is { Status: not LeaderJobStatus.Removed } && FindOwn(job) is null)

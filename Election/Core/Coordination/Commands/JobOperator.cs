@@ -105,12 +105,14 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
     /// <summary>Requests a run of a leader job, and returns the ID of the stored request.</summary>
     /// <param name="job">The job, which the leader's build need not have.</param>
     /// <param name="unlessAfter">If set, a stored request with a higher ID makes this one unnecessary.</param>
+    /// <param name="onStored">Receives the ID as soon as a leader can read the request.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public async Task<long> DemandRunAsync(string job, long? unlessAfter, CancellationToken cancellationToken)
+    public async Task<long> DemandRunAsync(
+        string job, long? unlessAfter, Action<long>? onStored, CancellationToken cancellationToken)
     {
         long id = 0;
         // The log is for the commands of operators, and an application may demand a run after each edit.
-        await Store.WriteAsync(Create, cancellationToken);
+        await Store.WriteAsync(Create, () => onStored?.Invoke(id), cancellationToken);
         await NotifyLocalWorkAsync(job, cancellationToken);
         return id;
 

@@ -97,8 +97,7 @@ internal static partial class JobLog
 
     [LoggerMessage(ServiceLoopEndedId, LogLevel.Warning,
         "Election '{Election}': service '{Job}' returned from ExecuteAsync after {Seconds:0} s, although it was not " +
-        "stopped, and is not restarted. If its loop has ended by mistake, pause it, and resume it once it " +
-        "has stopped")]
+        "stopped, and is not restarted. If its loop has ended by mistake, pause and resume it")]
     public static partial void ServiceLoopEnded(ILogger logger, string election, string job, double seconds);
 
     [LoggerMessage(CanceledId, LogLevel.Warning,
@@ -115,4 +114,10 @@ internal static partial class JobLog
 
     [LoggerMessage(112, LogLevel.Information, "Election '{Election}': starting services in term {Term}: {Services}")]
     public static partial void StartingServices(ILogger logger, string election, long term, List<string> services);
+
+    [LoggerMessage(255, LogLevel.Warning,
+        "Election '{Election}': more than {Count} runs of job '{Job}' have left callbacks on their cancellation " +
+        "token. Further ones are freed without being called, unless a task or timer of their run is still active. " +
+        "Dispose registrations and linked token sources, or use context.Leadership.Resigning to stop a subscription")]
+    public static partial void CallbacksLeft(ILogger logger, string election, string job, int count);
 }

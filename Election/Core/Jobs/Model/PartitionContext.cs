@@ -1,4 +1,5 @@
 using AspireElection.Partitions;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection;
@@ -75,8 +76,7 @@ public sealed class PartitionContext
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(name);
-        var key = CheckpointPrefix + name;
-        return (await Ledger.ReadAsync(Term.Election, key, cancellationToken)).GetValueOrDefault(key);
+        return await Ledger.ReadValueAsync(Term.Election, CheckpointPrefix + name, cancellationToken);
     }
 
     /// <summary>Saves a small value, such as a position in a stream, for this and later owners.</summary>

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using Microsoft.Extensions.Logging;
@@ -30,7 +31,7 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
             eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
                 or JobLog.RetriesExhaustedId or JobLog.RecordUnreadableId or JobLog.MissedId
                 or JobLog.MissedRunsId or JobLog.CanceledId or JobLog.ServiceLoopEndedId
-                or FenceLog.EndedId or FenceLog.RefusedId ||
+                or ServiceLog.StoppedApplicationId or FenceLog.EndedId or FenceLog.RefusedId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)
             return;

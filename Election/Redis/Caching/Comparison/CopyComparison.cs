@@ -148,6 +148,10 @@ internal sealed class CopyComparison(TypeShapes shapes, Losses losses, bool cuts
         if (!HaveSameComparer(loaded, copy, place) && losses.Comparer(place) is { } lostComparer)
             return lostComparer;
 
+        // A lookup of plain values is common, and pairing its entries would cost more than comparing them.
+        if (loaded is IDictionary left && copy is IDictionary right && Leaves.HaveEqualEntries(left, right))
+            return null;
+
         string? least = null;
         foreach (var (expected, actual) in ItemPairs.Of(loaded, copy, shape, shapes, _counterparts))
         {
@@ -214,8 +218,7 @@ internal sealed class CopyComparison(TypeShapes shapes, Losses losses, bool cuts
         if (member.Role == MemberRole.Written && !isOmitted)
             return Compare(expected, actual, member.Contract, place);
 
-        var isEqualLeaf = expected is not null && actual is not null && Leaves.AreEqual(expected, actual) == true;
-        if (isEqualLeaf || ReferenceEquals(expected, actual))
+        if (Leaves.IsEqualLeaf(expected, actual) || ReferenceEquals(expected, actual))
             return null;
 
         if (losses.IsAccepted(place) || (member.IsComputed && IsVolatile(loaded, expected, member)))

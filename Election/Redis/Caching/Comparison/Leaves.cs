@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -31,6 +32,28 @@ internal static class Leaves
         Lock or SemaphoreSlim or ReaderWriterLockSlim => loaded.GetType() == copy.GetType(),
         _ => null,
     };
+
+    /// <summary>Whether two dictionaries have only such keys and values, which are equal in the same order.</summary>
+    public static bool HaveEqualEntries(IDictionary loaded, IDictionary copy)
+    {
+        if (loaded.Count != copy.Count)
+            return false;
+
+        var left = loaded.GetEnumerator();
+        using var leftDisposal = left as IDisposable;
+        var right = copy.GetEnumerator();
+        using var rightDisposal = right as IDisposable;
+        while (left.MoveNext())
+        {
+            if (!right.MoveNext() || !IsEqualLeaf(left.Key, right.Key) || !IsEqualLeaf(left.Value, right.Value))
+                return false;
+        }
+
+        return true;
+    }
+
+    public static bool IsEqualLeaf(object? loaded, object? copy) =>
+        loaded is not null && copy is not null && AreEqual(loaded, copy) == true;
 
     private static bool AreEqual(Regex left, Regex right) =>
         left.ToString() == right.ToString() && left.Options == right.Options && left.MatchTimeout == right.MatchTimeout;

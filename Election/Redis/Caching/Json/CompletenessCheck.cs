@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -9,10 +10,14 @@ namespace AspireElection.Caching;
 internal sealed class CompletenessCheck(JsonSerializerOptions options)
 {
     private readonly Dictionary<Type, JsonTypeInfo> _contracts = [];
-    private readonly Dictionary<JsonTypeInfo, Dictionary<string, Expected>> _properties = [];
+    private readonly Dictionary<JsonTypeInfo, Properties> _properties = [];
 
     public static string? FindMissing(ReadOnlyMemory<byte> json, JsonTypeInfo contract)
     {
+        // A converter writes the whole value, so the JSON need not be scanned.
+        if (contract is { Kind: JsonTypeInfoKind.None, PolymorphismOptions: null })
+            return null;
+
         // A JsonDocument would take several times the JSON's size from the array pool, which retains it.
         var reader = new Utf8JsonReader(json.Span, new JsonReaderOptions { MaxDepth = contract.Options.MaxDepth });
         reader.Read();
@@ -100,23 +105,27 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
     private string? CheckObject(ref Utf8JsonReader json, JsonTypeInfo contract)
     {
         var properties = PropertiesOf(contract);
-        Span<bool> isPresent = stackalloc bool[properties.Count];
+        Span<bool> isPresent = stackalloc bool[properties.InOrder.Count];
+        var next = 0;
         while (ReadName(ref json))
         {
             // A reference was checked at the object's first occurrence.
             if (options.ReferenceHandler is not null && json.ValueTextEquals("$ref"u8))
                 isPresent.Fill(true);
 
-            if (properties.TryGetValue(json.GetString()!, out var expected))
+            var expected = properties.Find(ref json, next);
+            if (expected is not null)
+            {
                 isPresent[expected.Index] = true;
+                next = expected.Index + 1;
+            }
 
             json.Read();
-            var type = expected?.Property is { CustomConverter: null } property ? property.PropertyType : null;
-            if (Check(ref json, type) is { } missing)
+            if (Check(ref json, expected?.CheckedType) is { } missing)
                 return missing;
         }
 
-        foreach (var expected in properties.Values)
+        foreach (var expected in properties.InOrder)
         {
             if (expected.IsRequired && !isPresent[expected.Index])
                 return $"{Members.NameOf(contract.Type)}.{Members.NameOf(expected.Property)}";
@@ -137,7 +146,7 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
         return _contracts[type] = contract;
     }
 
-    private Dictionary<string, Expected> PropertiesOf(JsonTypeInfo contract)
+    private Properties PropertiesOf(JsonTypeInfo contract)
     {
         if (_properties.TryGetValue(contract, out var properties))
             return properties;
@@ -146,7 +155,7 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
         foreach (var property in contract.Properties)
         {
             if (property is { Get: not null, IsExtensionData: false } && Members.HoldsData(property, contract))
-                properties.TryAdd(property.Name, new(properties.Count, property, IsAlwaysWritten(property)));
+                properties.Add(property, IsAlwaysWritten(property));
         }
 
         return _properties[contract] = properties;
@@ -167,5 +176,31 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
         };
     }
 
-    private sealed record Expected(int Index, JsonPropertyInfo Property, bool IsRequired);
+    private sealed record Expected(int Index, JsonPropertyInfo Property, bool IsRequired)
+    {
+        public byte[] Utf8Name { get; } = Encoding.UTF8.GetBytes(Property.Name);
+
+        /// <summary>Null if the property's own converter writes it.</summary>
+        public Type? CheckedType { get; } = Property.CustomConverter is null ? Property.PropertyType : null;
+    }
+
+    private sealed class Properties(StringComparer? names)
+    {
+        private readonly Dictionary<string, Expected> _byName = new(names);
+
+        public List<Expected> InOrder { get; } = [];
+
+        public void Add(JsonPropertyInfo property, bool isRequired)
+        {
+            var expected = new Expected(InOrder.Count, property, isRequired);
+            if (_byName.TryAdd(property.Name, expected))
+                InOrder.Add(expected);
+        }
+
+        /// <summary>The order is usually the contract's, which saves creating and hashing each name.</summary>
+        public Expected? Find(ref Utf8JsonReader json, int likelyIndex) =>
+            likelyIndex < InOrder.Count && json.ValueTextEquals(InOrder[likelyIndex].Utf8Name)
+                ? InOrder[likelyIndex]
+                : _byName.GetValueOrDefault(json.GetString()!);
+    }
 }

@@ -8,7 +8,11 @@ namespace AspireElection.Caching;
 /// <param name="Property">The nearest property's name in JSON, in lowercase.</param>
 /// <param name="Value">A member, a combination of flags, or an undefined number.</param>
 /// <param name="Contract">The contract that writes it, or null if the converter of an outer type does.</param>
-internal readonly record struct EnumUse(string Property, Enum Value, JsonTypeInfo? Contract);
+internal readonly record struct EnumUse(string Property, Enum Value, JsonTypeInfo? Contract)
+{
+    /// <summary>A survey hashes each use in the value, for which the name's full hash would cost the most.</summary>
+    public override int GetHashCode() => (Value.GetHashCode() * 31) + Property.Length;
+}
 
 /// <summary>
 /// Records the name of each number that JSON has for an enum, and checks that a reader's enums agree. The format is

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -8,6 +9,12 @@ namespace AspireElection.Caching;
 /// <summary>Preserves how a <see cref="JsonNode"/> treats case, which the serializer takes from its options.</summary>
 internal static class JsonNodes
 {
+    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    // A parsed node creates its children on first use, and no public member shows whether it has.
+    private static readonly FieldInfo? Entries = typeof(JsonObject).GetField("_dictionary", Private);
+    private static readonly FieldInfo? Items = typeof(JsonArray).GetField("_list", Private);
+
     public static bool IgnoresCase(JsonNode node) => node.Options is { PropertyNameCaseInsensitive: true };
 
     /// <summary>Returns options that still match properties in any case, but not the keys of a node.</summary>
@@ -18,44 +25,78 @@ internal static class JsonNodes
 
     /// <summary>Compares the texts, which unlike <see cref="JsonNode.DeepEquals"/> does not expand the copy.</summary>
     public static bool AreEqual(JsonNode loaded, JsonNode copy) => ReferenceEquals(loaded, copy) ||
-        (MeanTheSame(loaded.ToJsonString(), copy.ToJsonString()) && TreatsCase(loaded, IgnoresCase(copy)));
+        (MeanTheSame(loaded.ToJsonString(), copy.ToJsonString()) && new CaseCheck(IgnoresCase(copy)).Holds(loaded));
 
     /// <summary>The plus sign in a time or in Base64 is escaped only after it has been parsed as a string.</summary>
     private static bool MeanTheSame(string loaded, string copy) =>
         loaded == copy || JsonElement.DeepEquals(JsonElement.Parse(loaded), JsonElement.Parse(copy));
 
-    private static bool TreatsCase(JsonNode? node, bool ignoresCase)
+    /// <summary>Checks that all objects of a node ignore the case of their keys, or that none does.</summary>
+    private sealed class CaseCheck(bool ignoresCase)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
-        return node switch
-        {
-            JsonArray items => items.All(item => TreatsCase(item, ignoresCase)),
-            JsonObject entries => TreatsCase(entries, ignoresCase),
-            _ => true,
-        };
-    }
+        private string? _lastKey;
+        private string? _lastKeyInOtherCase;
 
-    private static bool TreatsCase(JsonObject entries, bool ignoresCase)
-    {
-        var isProbed = false;
-        for (var index = 0; index < entries.Count; index++)
+        public bool Holds(JsonNode? node)
         {
-            var (key, value) = entries.GetAt(index);
-
-            // An object keeps its comparer when it is added to a parent with other options, so a key is tried.
-            if (!isProbed && KeyComparers.InOtherCase([key]) is { } other)
+            RuntimeHelpers.EnsureSufficientExecutionStack();
+            return node switch
             {
-                isProbed = true;
-                var isSameEntry = entries.IndexOf(other) == index;
-                if (isSameEntry != ignoresCase)
+                JsonArray items => HoldsByOptions(items, Items) || HoldsForItems(items),
+                JsonObject entries => HoldsByOptions(entries, Entries) || HoldsForEntries(entries),
+                _ => true,
+            };
+        }
+
+        /// <summary>Children that do not exist yet will get the node's options, so they need not be created.</summary>
+        private bool HoldsByOptions(JsonNode node, FieldInfo? children) =>
+            children is not null && children.GetValue(node) is null && IgnoresCase(node) == ignoresCase;
+
+        private bool HoldsForItems(JsonArray items)
+        {
+            for (var index = 0; index < items.Count; index++)
+            {
+                if (items[index] is JsonObject or JsonArray && !Holds(items[index]))
                     return false;
             }
 
-            if (value is JsonObject or JsonArray && !TreatsCase(value, ignoresCase))
-                return false;
+            return true;
         }
 
-        return true;
+        private bool HoldsForEntries(JsonObject entries)
+        {
+            var isProbed = false;
+            for (var index = 0; index < entries.Count; index++)
+            {
+                var (key, value) = entries.GetAt(index);
+
+                // An object keeps its comparer when it is added to a parent with other options, so a key is tried.
+                if (!isProbed && InOtherCase(key) is { } other)
+                {
+                    isProbed = true;
+                    var isSameEntry = entries.IndexOf(other) == index;
+                    if (isSameEntry != ignoresCase)
+                        return false;
+                }
+
+                if (value is JsonObject or JsonArray && !Holds(value))
+                    return false;
+            }
+
+            return true;
+        }
+
+        /// <summary>The objects of an array usually begin with the same key.</summary>
+        private string? InOtherCase(string key)
+        {
+            if (key != _lastKey)
+            {
+                _lastKey = key;
+                _lastKeyInOtherCase = KeyComparers.InOtherCase([key]);
+            }
+
+            return _lastKeyInOtherCase;
+        }
     }
 
     private sealed class Converter<TNode> : JsonConverter<TNode>

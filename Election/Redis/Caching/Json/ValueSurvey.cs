@@ -15,6 +15,8 @@ internal sealed class ValueSurvey
     private readonly SurveyRoutes _routes;
     private readonly bool _readsComputed;
     private readonly Dictionary<string, HashSet<object>> _seen = [];
+    private TypeUse _lastUse;
+    private SurveyParts? _lastParts;
 
     private ValueSurvey(object? value, JsonTypeInfo contract, SurveyRoutes routes, bool readsComputed)
     {
@@ -57,7 +59,7 @@ internal sealed class ValueSurvey
         if (mayHaveCycles && value is not ValueType && !SeenIn(property).Add(value))
             return;
 
-        var parts = _routes.Of(value.GetType(), contract);
+        var parts = PartsOf(new(value.GetType(), contract));
         foreach (var member in parts.Members)
         {
             if (member.IsParsed || _readsComputed)
@@ -66,6 +68,18 @@ internal sealed class ValueSurvey
 
         if (parts.HasItems && value is IEnumerable items && (parts.Items is not null || IsSafeToEnumerate(items)))
             VisitItems(items, parts, property, depth);
+    }
+
+    /// <summary>The items of a collection usually have the same type.</summary>
+    private SurveyParts PartsOf(TypeUse use)
+    {
+        if (_lastParts is null || use != _lastUse)
+        {
+            _lastUse = use;
+            _lastParts = _routes.Of(use.Actual, use.Declared);
+        }
+
+        return _lastParts;
     }
 
     private void VisitItems(IEnumerable items, SurveyParts parts, string property, int depth)

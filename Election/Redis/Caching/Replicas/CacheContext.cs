@@ -39,11 +39,12 @@ internal sealed record CacheContext<T>(
     public bool LoadsWithoutLeader => MayLoad && Job.ExpectsNoLeader;
 
     /// <inheritdoc cref="JobDemand.RequestRunAsync"/>
-    public async Task<long> RequestRunAsync(JobObservation? unlessSince = null)
+    public Task<long> RequestRunAsync(JobObservation? unlessSince = null) =>
+        Job.RequestRunAsync(unlessSince, Announce, Stopping);
+
+    private void Announce(long request)
     {
-        var request = await Job.RequestRunAsync(unlessSince, Stopping);
         Copy.LearnRequest(request);
         Shared.Publish(RunRequested);
-        return request;
     }
 }

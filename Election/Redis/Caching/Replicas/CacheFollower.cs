@@ -73,8 +73,11 @@ internal sealed class CacheFollower<T>(
         if (message == CacheContext<T>.RunRequested)
             _ = DetachedTask.Start(_requestsRead.JoinAsync);
         else
-            _ = DetachedTask.Start(FetchAsync);
+            _ = DetachedTask.Start(() => FetchAnnouncedAsync(message));
     }
+
+    private async Task FetchAnnouncedAsync(string version) =>
+        OnFetched(await fetcher.FetchAsync(CacheVersion.Parse(version)));
 
     /// <summary>A check alone could join one that began before the subscription was restored.</summary>
     private void OnReconnected()

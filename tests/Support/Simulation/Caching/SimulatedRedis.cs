@@ -34,6 +34,9 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
     /// <summary>Whether versions are stored as an earlier release writes them.</summary>
     public bool HasShortVersions { get; set; }
 
+    /// <summary>The number of reads of only the version.</summary>
+    public int Checks { get; private set; }
+
     public int Transfers { get; private set; }
 
     public void Evict() => _value = new(clock);
@@ -44,6 +47,7 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
     public async Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken)
     {
         await TravelAsync();
+        Checks += withJson ? 0 : 1;
         Transfers += withJson ? 1 : 0;
         if (withJson && TransfersTimeOut)
             throw new StoreUnavailableException("redis did not respond", new TimeoutException());

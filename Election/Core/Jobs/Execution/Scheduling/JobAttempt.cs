@@ -17,6 +17,10 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     private volatile bool _hasEndedTerm;
     private volatile bool _hasTimedOutFirst;
 
+    // A timer, task or thread that the run leaves behind captures Current. This field then keeps the token alive, with
+    // the callback that stops that work.
+    private CancellationToken _token;
+
     /// <inheritdoc cref="JobContext.ScheduledTime"/>
     public DateTimeOffset ScheduledTime { get; } =
         TimeZoneInfo.ConvertTime(run.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
@@ -71,18 +75,18 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
         using var whenDraining =
             _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
-        var token = cancellation.BeginRun(_policy);
+        _token = cancellation.BeginRun(_policy);
         using var whenEnded = new Undo(cancellation.EndRun);
         using var whenDrained = drain.Token.UnsafeRegister(_ => cancellation.CancelRun(), null);
         using var whenTimedOut = timeout.Token.Register(() =>
         {
-            _hasTimedOutFirst = !token.IsCancellationRequested;
+            _hasTimedOutFirst = !_token.IsCancellationRequested;
             cancellation.CancelRun();
         });
         try
         {
             JobOutcome? outcome = null;
-            var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
+            var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(_token));
             await SuperviseAsync(call, cancellation);
             IsCanceled &= outcome is null || ReturnedAfterCancellation;
             if (ReturnedLate && !IsCanceled)

@@ -1,54 +1,50 @@
-using System.Diagnostics.CodeAnalysis;
-using AspireElection.Timing;
+using AspireElection.Telemetry;
 
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// The token of one job during one term. Its runs share the token until it is canceled, so that the end of the term
-/// also stops what an earlier run has left behind.
+/// Cancels the runs of one job during one term. Whatever cancels a run, such as the end of the term, also stops what
+/// earlier runs have left behind.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and other threads cancel it.")]
-internal sealed class JobCancellation(TermContext term)
+internal sealed class JobCancellation(JobDefinition job, TermContext term)
 {
-    private CancellationTokenSource? _source;
+    private volatile RunTokens? _tokens;
     private CancellationTokenRegistration _whenTermEnds;
 
-    /// <summary>Completes when the latest run's token is canceled and its callbacks have returned.</summary>
-    public Task Canceled { get; private set; } = Task.CompletedTask;
+    /// <summary>Completes when the latest run's token is canceled and the callbacks have returned.</summary>
+    public Task Canceled => _tokens?.WhenCanceledAsync() ?? Task.CompletedTask;
 
     /// <summary>Returns the next run's token.</summary>
     public CancellationToken BeginRun(JobRetry policy)
     {
         _whenTermEnds.Unregister();
-        if (_source is null or { IsCancellationRequested: true })
-            _source = CreateSource();
+        var token = _tokens?.TryGetNext();
+        if (token is null)
+        {
+            _tokens = new(term.Election.Threads, WarnOfLeak);
+            token = _tokens.TryGetNext();
+        }
 
-        CancelWith(_source, policy.FinishOnHandover ? term.Leadership.Ended : term.Stopping);
-        return _source.Token;
+        CancelWith(policy.FinishOnHandover ? term.Leadership.Ended : term.Stopping);
+        return token!.Value;
     }
 
     /// <summary>What a run leaves behind gets no time to finish in a handover.</summary>
     public void EndRun()
     {
         _whenTermEnds.Unregister();
-        if (_source is not null)
-            CancelWith(_source, term.Stopping);
+        CancelWith(term.Stopping);
     }
 
     /// <summary>Cancels the current run on another thread. The next run gets a new token.</summary>
-    public void CancelRun()
-    {
-        if (Interlocked.Exchange(ref _source, null) is { } source)
-            term.Election.Threads.Cancel(source);
-    }
+    public void CancelRun() => _tokens?.Cancel();
 
-    private CancellationTokenSource CreateSource()
-    {
-        var source = new CancellationTokenSource();
-        Canceled = source.AfterCallbacksAsync();
-        return source;
-    }
+    private void CancelWith(CancellationToken termEnds) =>
+        _whenTermEnds = termEnds.UnsafeRegister(static tokens => ((RunTokens)tokens!).Cancel(), _tokens);
 
-    private void CancelWith(CancellationTokenSource source, CancellationToken termEnds) =>
-        _whenTermEnds = term.Election.Threads.Forward(source, termEnds);
+    private void WarnOfLeak()
+    {
+        if (job.TakeLeakWarning())
+            JobLog.CallbacksLeft(term.Context.Main.Logger, term.Context.Main.Election, job.Name, RunTokens.MaxKept);
+    }
 }

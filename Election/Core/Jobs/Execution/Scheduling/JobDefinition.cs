@@ -24,6 +24,7 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     private volatile JobRetry _policy = job.Retry ?? JobRetry.Default;
     private string? _error;
     private long _nextMissWarningAt = long.MinValue;
+    private bool _hasWarnedOfLeak;
 
     public ILeaderJob Job => job;
 
@@ -46,6 +47,9 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 
     /// <summary>The timestamp at which to call <see cref="PollAsync"/>. A function's schedule cannot change.</summary>
     public long PollAt { get; private set; } = job is DelegateJob ? long.MaxValue : clock.After(PollInterval);
+
+    /// <summary>Returns true once, for all terms and partitions of this node.</summary>
+    public bool TakeLeakWarning() => !Interlocked.Exchange(ref _hasWarnedOfLeak, true);
 
     /// <summary>Returns how long a success may be missing before the job is overdue.</summary>
     public TimeSpan GetGracePeriod(DateTimeOffset now) =>

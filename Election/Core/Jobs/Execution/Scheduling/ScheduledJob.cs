@@ -35,7 +35,7 @@ internal sealed class ScheduledJob : ActiveWork
         _job = (JobDefinition)slot.Definition;
         _journal = journal;
         _reporter = new(_job, term);
-        _cancellation = new(term);
+        _cancellation = new(_job, term);
         _position = position;
         _takesCommands = existed is not null;
         // The migrations take no commands, and are repeated until they succeed.

@@ -93,6 +93,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         // is canceled separately, because its callbacks may block.
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
+        using var whenApplicationStops = StopApplicationWatch.Start(term, definition.Name, () => IsStopping);
         await using var scope = definition.Scopes?.CreateAsyncScope();
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
         SetThrough(_completed, ServicePhase.Started);

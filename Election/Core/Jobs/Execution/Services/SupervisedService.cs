@@ -89,11 +89,13 @@ internal sealed class SupervisedService : ActiveWork
         if (!_plan.MayStart)
             Volatile.Write(ref _idleSince, Term.Clock.GetTimestamp());
 
-        _plan = _plan.OnCommands(Term.ExchangeCommands(Definition, _plan.Control), now).OnTime(now);
+        var commands = Term.ExchangeCommands(Definition, _plan.Control);
+        var hasMissedPause = HasMissedPauseSinceReturn(commands.Pause);
+        _plan = _plan.OnCommands(commands, now).OnTime(now);
         if (Slot.TakeRunRequest())
             _plan = _plan.WithoutBackoff();
         ReportCrashes(_plan.Backoff, _plan.HeldUntil, now);
-        if (_plan.Control.IsSuspended)
+        if (_plan.Control.IsSuspended || hasMissedPause)
         {
             (Error, _streak) = (null, FailureStreak.None);
             Slot.OnStopping();
@@ -149,6 +151,13 @@ internal sealed class SupervisedService : ActiveWork
         Report(false, result.Outcome == RunOutcome.Stopped ? null : result.Text ?? Error);
         return result;
     }
+
+    /// <summary>
+    /// A pause and a resume restart a service whose loop has ended, even if both were stored between two reads.
+    /// </summary>
+    private bool HasMissedPauseSinceReturn(PauseCommand? latest) =>
+        Instance?.ReturnedAt is { } returnedAt && latest is not null &&
+        latest.ListBetween(_plan.Control.Pause).Any(missed => missed.IsPaused && missed.At >= returnedAt);
 
     /// <summary>A store inside the process is for tests and development, which an exit would only disrupt.</summary>
     private bool NeedsExit(ServiceInstance instance) => Definition.StartsOncePerProcess ??

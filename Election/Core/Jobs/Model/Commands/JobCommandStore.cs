@@ -25,18 +25,26 @@ internal sealed class JobCommandStore(ElectionContext context)
         WithTimeoutAsync(
             // A read that needs a leader succeeds under the lease, and keeps succeeding after its release.
             async limit => await JobCommands.TryReadAsync(context.Store, context.Election, limit)
-                ?? await UnderLeaseAsync(static (_, _) => [], limit),
+                ?? await UnderLeaseAsync(static (_, _) => [], onWritten: null, limit),
             cancellationToken);
 
     /// <summary>Writes, in order, the entries that a function derives from the term and the current commands.</summary>
     /// <exception cref="StoreUnavailableException">The outcome of the write is unknown.</exception>
     public Task WriteAsync(
         Func<Term, JobCommands, List<(string Key, string Value)>> write, CancellationToken cancellationToken) =>
-        WithTimeoutAsync(limit => UnderLeaseAsync(write, limit), cancellationToken);
+        WriteAsync(write, onWritten: null, cancellationToken);
+
+    /// <summary>Writes the entries, and reports that before the lease is released.</summary>
+    /// <exception cref="StoreUnavailableException">The outcome of the write is unknown.</exception>
+    public Task WriteAsync(
+        Func<Term, JobCommands, List<(string Key, string Value)>> write,
+        Action? onWritten,
+        CancellationToken cancellationToken) =>
+        WithTimeoutAsync(limit => UnderLeaseAsync(write, onWritten, limit), cancellationToken);
 
     /// <summary>Returns the commands as they were before the write.</summary>
     private async Task<JobCommands> UnderLeaseAsync(
-        Func<Term, JobCommands, List<(string Key, string Value)>> write, CancellationToken limit)
+        Func<Term, JobCommands, List<(string Key, string Value)>> write, Action? onWritten, CancellationToken limit)
     {
         var turn = new TaskCompletionSource();
         await Interlocked.Exchange(ref _lastTurn, turn.Task);
@@ -51,6 +59,7 @@ internal sealed class JobCommandStore(ElectionContext context)
                     var commands = new JobCommands(await context.Store.ReadAsync(Election, string.Empty, limit));
                     foreach (var (key, value) in write(term, commands))
                         await context.Store.WriteAsync(term, key, value, limit);
+                    onWritten?.Invoke();
                     return commands;
                 }
                 catch (StaleTermException)
