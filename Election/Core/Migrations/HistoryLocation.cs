@@ -33,9 +33,19 @@ internal sealed partial record HistoryLocation(string Schema, string? FirstSchem
         DbConnection connection, string table, CancellationToken cancellationToken)
     {
         await using var command = connection.CreateCommand();
-        command.CommandText = $"SELECT {SearchPathCheck.Columns(table)}, current_schema()::text AS creation_schema";
+        command.CommandText = Query(table);
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
-        if (!await row.ReadAsync(cancellationToken) || row["found_schema"] is not string found)
+        return await row.ReadAsync(cancellationToken) ? Read(row) : null;
+    }
+
+    /// <summary>Returns the query of <see cref="FindAsync"/>, for a caller that sends it in a batch.</summary>
+    public static string Query(string table) =>
+        $"SELECT {SearchPathCheck.Columns(table)}, current_schema()::text AS creation_schema";
+
+    /// <summary>Reads the row of <see cref="Query"/>.</summary>
+    public static HistoryLocation? Read(DbDataReader row)
+    {
+        if (row["found_schema"] is not string found)
             return null;
 
         var userSchema = row["user_schema"] is string ? UserSchema : null;

@@ -26,6 +26,9 @@ internal interface IMigrationStep
     /// <summary>Whether the step may have work that neither the database nor the store shows as pending.</summary>
     bool RunsAtEachStart => false;
 
+    /// <summary>Whether the step uses one connection for all calls, which the application uses too.</summary>
+    bool HasSharedConnection => false;
+
     /// <summary>
     /// Returns true unless the database shows a pending migration. It does not change the database, and throws if that
     /// cannot be read.

@@ -28,6 +28,30 @@ internal sealed class MigrationCheck(MigrationContext context)
 
     private TimeProvider Clock => context.Node.Context.Clock;
 
+    /// <summary>
+    /// Releases the host if the database shows that nothing is pending. The host then needs neither the store nor a
+    /// lease, whereas jobs and caches still wait for the record of a success.
+    /// </summary>
+    /// <param name="login">A login that is in progress, whose connection the check can use.</param>
+    /// <param name="stopping">Canceled when the node stops.</param>
+    public async Task ReleaseHostIfUpToDateAsync(Task login, CancellationToken stopping)
+    {
+        try
+        {
+            await login;
+            if (!await Job.IsUpToDateAsync(stopping))
+                return;
+        }
+        catch (Exception)
+        {
+            // The host waits for the migrator, which distinguishes an outage from an error, and reports both.
+            return;
+        }
+
+        await context.Types.ReloadAsync();
+        context.Progress.ReleaseHost();
+    }
+
     /// <summary>Returns true if the database shows that nothing is pending while the store does not respond.</summary>
     /// <param name="reading">The read of the record, which retries until the store responds.</param>
     /// <param name="stopping">Canceled when the node stops.</param>

@@ -24,6 +24,7 @@ internal sealed class Migrator
     private readonly MigrationWaiters _waiters;
     private readonly MigrationRequests _requests = new();
     private readonly TaskCompletionSource _started = new();
+    private readonly TaskCompletionSource _nodeStarted = new();
     private readonly Lock _gate = new();
     private volatile string? _mismatch;
     private Task? _loop;
@@ -47,6 +48,9 @@ internal sealed class Migrator
         _check = new MigrationCheck(_shared);
         _waiters = new MigrationWaiters(node.Loop, Migrated);
     }
+
+    /// <summary>Called before the first read of the record.</summary>
+    public Action? OnStarting { get; init; }
 
     public WorkContext Work => _shared.Work;
 
@@ -83,8 +87,12 @@ internal sealed class Migrator
     /// <summary>Why the migrations are failing, or null. A mismatch with the application holds nothing back.</summary>
     public string? Failure => Verified.IsCompleted ? _mismatch : LastError;
 
-    /// <summary>Starts following the migrations of other nodes.</summary>
-    public void Watch() => _ = DetachedTask.Start(() => _context.Threads.Start(WatchAsync));
+    /// <summary>Starts following the migrations of other nodes, when the candidate starts.</summary>
+    public void Watch()
+    {
+        _nodeStarted.TrySetResult();
+        _ = DetachedTask.Start(() => _context.Threads.Start(WatchAsync));
+    }
 
     /// <summary>
     /// Returns <see cref="Migrated"/>, for work that a follower does too. The node keeps campaigning, and migrates only
@@ -123,10 +131,26 @@ internal sealed class Migrator
         await Verified.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Migrates for a host that is starting. An outage or standby can end this wait early.</summary>
+    /// <summary>Lets a starting host continue if the database shows that nothing is pending. Never fails.</summary>
+    public Task CheckForHostAsync(Task login) => _job.AllowsEarlyStart
+        ? DetachedTask.Start(() =>
+            _context.Threads.Start(() => _check.ReleaseHostIfUpToDateAsync(login, _stopping.Token)))
+        : Task.CompletedTask;
+
+    /// <summary>
+    /// Migrates for a host that is starting. <see cref="CheckForHostAsync"/>, an outage or standby can end this wait
+    /// early.
+    /// </summary>
     public async Task WaitForHostAsync(CancellationToken cancellationToken)
     {
         using var waiter = _waiters.Add();
+        if (_progress.HostReleased.IsCompleted)
+        {
+            // Reading the record now would compete with the rest of the host's start.
+            _ = DetachedTask.Start(VerifyWhenNodeStartsAsync);
+            return;
+        }
+
         Start(MigrationState.Verified);
         await Task.WhenAny(Verified, _progress.HostReleased).Unwrap().WaitAsync(cancellationToken);
     }
@@ -153,6 +177,12 @@ internal sealed class Migrator
         _progress.Cancel(_stopping.Token);
     }
 
+    private async Task VerifyWhenNodeStartsAsync()
+    {
+        await _nodeStarted.Task;
+        Start(MigrationState.Verified);
+    }
+
     private async Task WatchAsync()
     {
         var mustMigrate = await _watch.RunAsync(_started.Task, _stopping.Token);
@@ -164,6 +194,7 @@ internal sealed class Migrator
     {
         try
         {
+            OnStarting?.Invoke();
             while (true)
             {
                 var reached = await (MayMigrate ? MigrateAsync(_stopping.Token) : ObserveAsync(_stopping.Token));

@@ -46,6 +46,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
             _hasDoubtfulAddress = Providers.HasDoubtfulAddress(context.Database);
+        HasSharedConnection = scope.HasSharedConnection();
         var options = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
         _seedsSynchronously = options is { Seeder: not null, AsyncSeeder: null };
         _hasSeeding = _seedsSynchronously || options?.AsyncSeeder is not null;
@@ -71,6 +72,8 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
     /// <summary>EF Core seeds on each call of <c>Migrate</c>, also when no migration is pending.</summary>
     public bool RunsAtEachStart => _hasSchema && _hasSeeding;
+
+    public bool HasSharedConnection { get; }
 
     public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) =>
         !_hasSchema || !await IsolatedTask.Start(() => HasPendingAsync(cancellationToken));

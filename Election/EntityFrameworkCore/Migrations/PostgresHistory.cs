@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AspireElection.Stores.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
@@ -99,7 +100,7 @@ internal sealed class PostgresHistory
 
         try
         {
-            return await HistoryLocation.FindAsync(context.Database.GetDbConnection(), table, cancellationToken);
+            return await HistoryLocation.FindAsync(Providers.GetConnection(context.Database), table, cancellationToken);
         }
         catch (DbException refused) when (refused.SqlState is not null && !refused.IsTransient)
         {

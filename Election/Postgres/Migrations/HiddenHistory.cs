@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Finds an <c>applied_migrations</c> that a new default search path no longer leads to.</summary>
 internal static class HiddenHistory
@@ -28,7 +28,7 @@ internal static class HiddenHistory
         NpgsqlConnection connection, string election, CancellationToken cancellationToken)
     {
         var candidates = await connection.QueryAsync(
-            [new(FindCandidates)], row => (Schema: row.GetString(0), HasFence: row.GetBoolean(1)), cancellationToken);
+            [new(FindCandidates)], row => new Location(row.GetString(0), row.GetBoolean(1)), cancellationToken);
         foreach (var (schema, hasFence) in candidates)
         {
             // Each file is applied in a fenced transaction, so the fence shows which elections have used the schema.
@@ -43,4 +43,6 @@ internal static class HiddenHistory
                 "it is another deployment's, set Search Path in the connection string.");
         }
     }
+
+    private sealed record Location(string Schema, bool HasFence);
 }

@@ -1,11 +1,10 @@
 using System.Text.RegularExpressions;
 using AspireElection.Fencing;
-using AspireElection.Migrations;
 using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>
 /// Applies a migration file that has the no-transaction <see cref="SqlScript.Marker"/>. Such a file cannot be atomic,
@@ -35,6 +34,7 @@ internal sealed partial class NonTransactionalScript(
 
     public async Task ApplyAsync(ScriptConnections connections, CancellationToken cancellationToken)
     {
+        using var text = script.Statements.OpenText();
         // The migration file's advisory lock and settings last as long as the session, so no other client may get that
         // session.
         await using var session = await connections.OpenAsync(cancellationToken);
@@ -44,7 +44,8 @@ internal sealed partial class NonTransactionalScript(
                 $"{File} runs outside a transaction and needs one server session, but the pooler shares sessions " +
                 "between clients. Connect to the server directly, or through a pool in session mode.");
         await SetIdleTimeoutsAsync(connection, cancellationToken);
-        await connection.RunAsync([MigrationSessions.Label(term, isLocal: false)], cancellationToken);
+        var label = MigrationSessions.LabelSetting(term, isLocal: false);
+        await connection.RunAsync([new($"SELECT {label}")], cancellationToken);
         if (await connection.RunAsync([Sql.Command(Lock, File)], cancellationToken) is not true)
             throw new InvalidOperationException(
                 $"{File}: an earlier attempt is still running in the database. " +
@@ -52,22 +53,24 @@ internal sealed partial class NonTransactionalScript(
         // Only this session is certain to be on the primary. A standby may lack steps, which would then be repeated.
         var applied = await AppliedMigrations.ReadAsync(connection, term.Election, ownFiles: null, cancellationToken);
         if (!applied.ContainsKey(File))
-            await RunStepsAsync(connection, applied, cancellationToken);
+            await RunStepsAsync(connection, text, applied, cancellationToken);
     }
 
     private async Task RunStepsAsync(
-        NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
+        NpgsqlConnection connection,
+        TextReader text,
+        Dictionary<string, string> applied,
+        CancellationToken cancellationToken)
     {
         var session = new ScriptSession(script, connection);
         Dictionary<string, int> occurrences = [];
         // A former leader is refused here, and again when each migration step is recorded in applied_migrations.
         await FencedAsync(_ => Task.CompletedTask, cancellationToken);
-        foreach (var step in Steps())
+        foreach (var step in Steps(text))
         {
             // The steps of a migration file are named by a hash of their SQL, so that fixing or inserting one does not
             // repeat the others.
-            var checksum = new SqlMigration(
-                File, string.Join(';', step.Select(statement => statement.Text + statement.CopyData))).Checksum;
+            var checksum = SqlDigest.Of(TextsOf(step).SelectMany(SqlText.ChunksOf)).Checksum;
             var name = FormattableString.Invariant(
                 $"{StepPrefix}{checksum[..12]}-{occurrences[checksum] = occurrences.GetValueOrDefault(checksum) + 1})");
             if (applied.ContainsKey(name) && !ChangesSettings(step[0]))
@@ -91,6 +94,18 @@ internal sealed partial class NonTransactionalScript(
             cancellationToken);
     }
 
+    private static IEnumerable<string> TextsOf(List<SqlStatement> step)
+    {
+        var separator = "";
+        foreach (var statement in step)
+        {
+            yield return separator;
+            yield return statement.Text;
+            yield return statement.Rows.Value ?? "";
+            separator = ";";
+        }
+    }
+
     private static bool ChangesSettings(SqlStatement statement) =>
         statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
 
@@ -104,10 +119,10 @@ internal sealed partial class NonTransactionalScript(
             await connection.RunAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
     }
 
-    private IEnumerable<List<SqlStatement>> Steps()
+    private IEnumerable<List<SqlStatement>> Steps(TextReader text)
     {
         List<SqlStatement> step = [];
-        foreach (var statement in script.Statements)
+        foreach (var statement in script.Statements.ReadFrom(text))
         {
             step.Add(statement);
             if (step[0].BeginsTransaction && (!statement.CommitsTransaction || statement.Has("AND CHAIN")))
@@ -117,7 +132,7 @@ internal sealed partial class NonTransactionalScript(
         }
 
         if (step.Count > 0)
-            yield return [.. step, new SqlStatement("COMMIT", "COMMIT ", step[^1].Line)];
+            yield return [.. step, new SqlStatement("COMMIT", step[^1].Line)];
     }
 
     /// <summary>

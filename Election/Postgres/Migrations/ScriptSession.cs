@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>
 /// Sends the statements of a migration file over an open connection. The caller keeps them out of the traces, because a
@@ -10,6 +10,7 @@ namespace AspireElection.Jobs;
 internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connection)
 {
     private const int BatchSize = 500;
+    private const int MaxBatchLength = 1024 * 1024;
     private const string IdleTimeout = "idle_in_transaction_session_timeout";
 
     // This does the deferred work of a COMMIT that is not sent. Triggers come first, because their statements may rely
@@ -32,39 +33,66 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
         """;
 
     /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
-    public async Task RunInTransactionAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
+    /// <param name="text">The result of <see cref="StatementIndex.OpenText"/>.</param>
+    /// <param name="before">Statements that must succeed for the file to run. Their errors are not converted.</param>
+    /// <param name="after">Statements that end the transaction if the whole file has succeeded.</param>
+    /// <param name="idleTimeout">How long the transaction may be idle between round trips.</param>
+    /// <param name="cancellationToken">Cancels the call, and ends the session.</param>
+    public async Task RunInTransactionAsync(
+        TextReader text,
+        NpgsqlBatchCommand[] before,
+        List<NpgsqlBatchCommand> after,
+        TimeSpan idleTimeout,
+        CancellationToken cancellationToken)
     {
         List<SqlStatement> batch = [];
-        foreach (var statement in script.Statements)
+        var length = 0;
+        foreach (var statement in script.Statements.ReadFrom(text))
         {
             if (statement.FollowsCommit)
-                batch.Add(new SqlStatement(RunDeferred, "DO ", statement.Line));
-            if (statement.CopyData is null)
-                batch.Add(statement);
-            if (statement.CopyData is not null || batch.Count >= BatchSize)
+                batch.Add(new SqlStatement(RunDeferred, statement.Line));
+            if (statement.Rows.HasValue)
+            {
                 await FlushAsync();
-            if (statement.CopyData is not null)
                 await CopyAsync(statement, cancellationToken);
+                continue;
+            }
+
+            // Npgsql's tracing joins the texts of a batch, so a very long statement is sent alone.
+            if (length + statement.Text.Length > MaxBatchLength)
+                await FlushAsync();
+            batch.Add(statement);
+            length += statement.Text.Length;
+            if (batch.Count >= BatchSize || length > MaxBatchLength || MayFailInDriver(statement))
+                await FlushAsync();
         }
 
-        await FlushAsync();
+        await RunBatchAsync(before, batch, after, cancellationToken);
 
         async Task FlushAsync()
         {
             // pg_dump output disables the timeout. It is restored in the same round trip, because the process may
             // freeze before the next one.
-            NpgsqlBatchCommand[] restore = batch.Exists(MayChangeIdleTimeout) ? [LimitIdleTime(idleTimeout)] : [];
-            if (batch.Count > 0)
-                await RunBatchAsync(batch, restore, cancellationToken);
+            List<NpgsqlBatchCommand> restore = batch.Exists(MayChangeIdleTimeout) ? [LimitIdleTime(idleTimeout)] : [];
+            if (before.Length + batch.Count > 0)
+                await RunBatchAsync(before, batch, restore, cancellationToken);
+            before = [];
             batch.Clear();
+            length = 0;
         }
     }
 
     /// <summary>Runs one statement by itself, so that the server does not wrap it in a transaction block.</summary>
-    public Task RunAloneAsync(SqlStatement statement, CancellationToken cancellationToken) =>
-        statement.CopyData is null
-            ? RunBatchAsync([statement], [], cancellationToken)
-            : CopyAsync(statement, cancellationToken);
+    public Task RunAloneAsync(SqlStatement statement, CancellationToken cancellationToken) => statement.Rows.HasValue
+        ? CopyAsync(statement, cancellationToken)
+        : RunBatchAsync([], [statement], [], cancellationToken);
+
+    /// <summary>Npgsql omits the failed command from an exception by default, but gives the others a type.</summary>
+    public static bool HasCompleted(NpgsqlBatchCommand command) => command.StatementType != StatementType.Unknown;
+
+    /// <summary>Npgsql rejects the response to <c>COPY TO stdout</c>, so no commit may be in the same batch.</summary>
+    private static bool MayFailInDriver(SqlStatement statement) =>
+        statement.Text.StartsWith("COPY", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Creates the statement that makes the server abort the transaction of a frozen process.</summary>
     private static NpgsqlBatchCommand LimitIdleTime(TimeSpan limit) =>
@@ -75,18 +103,20 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
         || statement.Text.Contains("RESET", StringComparison.OrdinalIgnoreCase);
 
     private async Task RunBatchAsync(
-        List<SqlStatement> statements, NpgsqlBatchCommand[] followedBy, CancellationToken cancellationToken)
+        NpgsqlBatchCommand[] before,
+        List<SqlStatement> statements,
+        List<NpgsqlBatchCommand> after,
+        CancellationToken cancellationToken)
     {
         var commands = statements.ConvertAll(statement => statement.ToCommand());
         try
         {
-            await using var batch = connection.Batch([.. commands, .. followedBy]);
+            await using var batch = connection.Batch([.. before, .. commands, .. after]);
             await batch.ExecuteNonQueryAsync(cancellationToken);
         }
-        catch (PostgresException refused)
+        catch (PostgresException refused) when (Array.TrueForAll(before, HasCompleted))
         {
-            // Npgsql omits the failed command from the exception by default. A command gets its type on completion.
-            var failed = commands.FindIndex(command => command.StatementType == StatementType.Unknown);
+            var failed = commands.FindIndex(command => !HasCompleted(command));
             throw SqlFileErrors.Refused(script, refused, statements.ElementAtOrDefault(failed));
         }
     }
@@ -113,7 +143,7 @@ internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connectio
     {
         await using var rows = await connection.BeginTextImportAsync(statement.Text, cancellationToken);
         // Disposing the writer completes the COPY, so the write is not cancelable: a partial set of rows would be
-        // imported.
-        await rows.WriteAsync(statement.CopyData.AsMemory(), CancellationToken.None);
+        // imported. Unlike the other overloads, the one for a string does not copy the rows.
+        await rows.WriteAsync(statement.Rows.Value);
     }
 }

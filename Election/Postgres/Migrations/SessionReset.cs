@@ -1,16 +1,15 @@
 using System.Data;
-using System.Text.RegularExpressions;
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>
 /// Removes what a migration file leaves in its session. A pooler may lend the session to another client once the server
-/// has responded, so the reset is in the batch that commits, where <c>DISCARD ALL</c> is not allowed. It follows the
-/// commit, because deferred triggers need the file's settings and temporary tables, and its advisory locks.
+/// has responded, so the reset is in the batch that commits. It follows the commit, because deferred triggers need the
+/// file's settings and temporary tables, and its advisory locks.
 /// </summary>
-internal sealed partial class SessionReset
+internal sealed class SessionReset
 {
     // A pooler applies the client's startup parameters, such as the time zone, with SET, so RESET ALL loses them.
     private const string Inspect = """
@@ -21,17 +20,11 @@ internal sealed partial class SessionReset
                 AND has_function_privilege('pg_catalog.pg_advisory_unlock_all()', 'EXECUTE'),
             EXISTS (SELECT FROM pg_settings
                 WHERE source = 'session' AND setting <> reset_val AND name <> 'application_name'),
-            oid::bigint
+            oid::text, pg_backend_pid()
         FROM pg_database WHERE datname = current_database()
         """;
 
-    // The catalog shows the effect of ALTER DATABASE and ALTER ROLE, even if a function or dynamic SQL ran them.
-    private const string ReadDefaults = """
-        SELECT current_user
-            || ARRAY(SELECT s FROM pg_catalog.pg_db_role_setting s WHERE setdatabase IN (0, $1::oid))::text
-        """;
-
-    // DEALLOCATE ALL would also remove the statements that a pooler has prepared for other clients.
+    // DEALLOCATE ALL, which DISCARD ALL includes, would remove the statements that a pooler has prepared for others.
     private const string Deallocate = """
         DO $$ DECLARE prepared text; BEGIN
             FOR prepared IN SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql LOOP
@@ -42,21 +35,22 @@ internal sealed partial class SessionReset
 
     private const string Unlock = "SELECT pg_catalog.pg_advisory_unlock_all()::text";
 
-    private static readonly string[] CommitAndReset =
+    private static readonly string[] WithoutPermissions =
     [
-        "COMMIT", "RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL",
+        "RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL",
         "CLOSE ALL", "UNLISTEN *", "DISCARD TEMP", "DISCARD SEQUENCES", "DISCARD PLANS",
     ];
 
-    private readonly NpgsqlConnection _connection;
-    private readonly Login _login;
+    private string[] _statements = WithoutPermissions;
+    private string? _defaultsQuery;
     private object? _defaults;
 
-    private SessionReset(NpgsqlConnection connection, Login login)
+    private SessionReset()
     {
-        _connection = connection;
-        _login = login;
     }
+
+    /// <summary>Whether the connection is known to have no pooler, so that it ends with its server session.</summary>
+    public bool IsDirect { get; private set; }
 
     /// <summary>Records the state of a new session.</summary>
     public static async Task<SessionReset> CaptureAsync(
@@ -69,80 +63,43 @@ internal sealed partial class SessionReset
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
             // The permission check needs permissions itself. A session that applies only one file needs no check.
-            return new SessionReset(connection, new Login(MayReset: false, HasSessionSettings: false, DatabaseId: 0));
+            return new SessionReset();
         }
     }
 
-    /// <summary>Whether the file may create or depend on session state that no statement resets.</summary>
-    public static bool IsInsufficientFor(SqlScript script) =>
-        script.Statements.Any(statement => LastingState().IsMatch(statement.Text));
+    /// <summary>Creates the statements that must directly follow the <c>COMMIT</c>.</summary>
+    public NpgsqlBatchCommand[] CreateCommands() =>
+        Array.ConvertAll(_statements, text => new NpgsqlBatchCommand(text));
 
     /// <summary>
-    /// False if a file, applied or not, may define a function, trigger or policy that keeps state in the session. Any
-    /// later file can use it without showing that in its own text.
+    /// Creates a query that returns a row if the session is equivalent to a new one after the reset. Returns null if it
+    /// never is.
     /// </summary>
-    public static bool AllowsSharing(IEnumerable<SqlMigration> files) =>
-        !files.Any(file => IndirectState().IsMatch(file.Sql));
-
-    /// <returns>Whether the session is equivalent to a new one.</returns>
-    public async Task<bool> CommitAndResetAsync(CancellationToken cancellationToken)
-    {
-        if (!_login.MayReset)
-        {
-            await _connection.RunAsync(Commands(CommitAndReset), cancellationToken);
-            return false;
-        }
-
-        var defaults = await _connection.RunAsync(
-            [.. Commands(CommitAndReset), Sql.Command(ReadDefaults, _login.DatabaseId), new(Deallocate), new(Unlock)],
-            cancellationToken);
-        return !_login.HasSessionSettings && Equals(defaults, _defaults);
-    }
+    public NpgsqlBatchCommand? CreateCheck() =>
+        _defaults is null ? null : Sql.Command($"SELECT true WHERE {_defaultsQuery} = $1", _defaults);
 
     private static async Task<SessionReset> InspectAsync(
         NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var logins = await connection.QueryAsync(
-            [new(Inspect)], row => new Login(row.GetBoolean(0), row.GetBoolean(1), row.GetInt64(2)), cancellationToken);
-        var reset = new SessionReset(connection, logins[0]);
-        if (logins[0].MayReset)
-            reset._defaults =
-                await connection.RunAsync([Sql.Command(ReadDefaults, logins[0].DatabaseId)], cancellationToken);
+            [new(Inspect)],
+            row => new Login(row.GetBoolean(0), row.GetBoolean(1), row.GetString(2), row.GetInt32(3)),
+            cancellationToken);
+        var login = logins[0];
+        var reset = new SessionReset();
+        if (!login.MayReset)
+            return reset;
+
+        // A pooler reports a made-up process ID when a client connects.
+        reset.IsDirect = login.Backend == connection.ProcessID;
+        reset._statements = reset.IsDirect ? ["DISCARD ALL"] : [.. WithoutPermissions, Deallocate, Unlock];
+        // The catalog shows the effect of ALTER DATABASE and ALTER ROLE, even if a function or dynamic SQL ran them.
+        reset._defaultsQuery = "current_user || ARRAY(SELECT s FROM pg_catalog.pg_db_role_setting s " +
+            $"WHERE setdatabase IN ('0', '{login.Database}'))::text";
+        if (!login.HasSessionSettings)
+            reset._defaults = await connection.RunAsync([new($"SELECT {reset._defaultsQuery}")], cancellationToken);
         return reset;
     }
 
-    private static NpgsqlBatchCommand[] Commands(string[] statements) =>
-        Array.ConvertAll(statements, text => new NpgsqlBatchCommand(text));
-
-    /// <summary>Also matches inside quoted bodies. A false match only costs a login.</summary>
-    [GeneratedRegex(
-        """
-        \b(
-            # This setting cannot be changed once the session has used a temporary table.
-            temp_buffers
-            # Libraries stay loaded, and keep their connections.
-            | LOAD \s* ' | dblink_connect
-            # A PL/pgSQL function keeps the types that its variables had when the session first called it.
-            | (ALTER|DROP) \s+ (\S+ \s+){0,4} (TYPE|DOMAIN|EXTENSION|RENAME) \b
-            # That includes the array type of a table, which is dropped with it.
-            | DROP \s+ TABLE \b
-        )
-        """,
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
-        | RegexOptions.ExplicitCapture)]
-    private static partial Regex LastingState();
-
-    [GeneratedRegex(
-        """
-        # A custom setting, such as app.tenant, is empty after a reset, but undefined in a new session.
-        \b SET \s+ ((LOCAL|SESSION) \s+)? [\w"]+ \. [\w".]+ \s* (=|TO\b)
-        | \b (set_config|current_setting) \s* \( (?! \s* '\w+')
-        # A variable keeps its column's type even if the table is re-created.
-        | % \s* TYPE \b
-        """,
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
-        | RegexOptions.ExplicitCapture)]
-    private static partial Regex IndirectState();
-
-    private sealed record Login(bool MayReset, bool HasSessionSettings, long DatabaseId);
+    private sealed record Login(bool MayReset, bool HasSessionSettings, string Database, int Backend);
 }

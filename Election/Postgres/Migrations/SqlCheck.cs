@@ -1,4 +1,4 @@
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>
 /// A check that a SQL file can override. Its marker has the member's name in kebab case, so the names must not change.

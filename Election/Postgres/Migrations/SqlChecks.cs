@@ -1,15 +1,15 @@
 using System.Text.Json;
-using AspireElection.Migrations;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Connects each <see cref="SqlCheck"/> with the marker that overrides it.</summary>
 internal static class SqlChecks
 {
-    private static readonly string[] Names = [.. Enum.GetValues<SqlCheck>().Select(NameOf)];
+    private static string[] Names => field ??= [.. Enum.GetValues<SqlCheck>().Select(NameOf)];
 
     public static bool Allows(this SqlMigration file, SqlCheck check) =>
-        AllowMarker.Read(file.Sql).Any(allowed => allowed.Name == NameOf(check));
+        file.Text.Digest.Markers is { } markers && markers.Allowed.Exists(allowed => allowed.Name == NameOf(check));
 
     /// <summary>Throws the <see cref="Refusal"/>, unless the file overrides the check.</summary>
     public static void Refuse(this SqlMigration file, SqlCheck check, int? line, string problem)
@@ -34,7 +34,10 @@ internal static class SqlChecks
     /// <exception cref="FormatException">A marker of the file names a check that does not exist.</exception>
     public static void ThrowIfUnknown(SqlMigration file)
     {
-        foreach (var (name, line) in AllowMarker.Read(file.Sql))
+        if (file.Text.Digest.Markers is not { } markers)
+            return;
+
+        foreach (var (name, line) in markers.Allowed)
         {
             if (!Names.Contains(name))
             {

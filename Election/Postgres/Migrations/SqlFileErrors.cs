@@ -1,7 +1,8 @@
+using AspireElection.Jobs;
 using AspireElection.Telemetry;
 using Npgsql;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>
 /// Creates the errors of SQL files. An edit that helps one database is rejected by those that have applied the file,
@@ -36,6 +37,9 @@ internal static class SqlFileErrors
     public static InvalidOperationException Changed(SqlMigration file) => new(
         $"{file.File} was changed after it had been applied. Restore it, and put the change into a new file. If " +
         "the applied file is another service's, and no database has applied this one, rename this one.");
+
+    public static InvalidOperationException ChangedSinceStart(string file) =>
+        new($"{file} has changed since this process first read it. Restart the application.");
 
     private static string? AdviceFor(SqlScript script, PostgresException refused) => refused.SqlState switch
     {

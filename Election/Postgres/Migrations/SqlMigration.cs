@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.RegularExpressions;
 using AspireElection.Migrations;
 
 namespace AspireElection.Jobs;
@@ -9,33 +8,38 @@ namespace AspireElection.Jobs;
 /// <summary>A SQL file that changes a database.</summary>
 /// <param name="File">The name under which the file is recorded, such as <c>0001_products.sql</c>.</param>
 /// <param name="Sql">The text of the file, which runs in one transaction.</param>
-public sealed partial record SqlMigration(string File, string Sql)
+public sealed record SqlMigration(string File, string Sql)
 {
     /// <summary>What Flyway appends to the name of a script for the file with its settings.</summary>
     internal const string SettingsExtension = ".conf";
 
     private const string Extension = ".sql";
 
-    /// <summary>
-    /// A hash that detects a change after the file was applied. The marker lines are excluded, so that they can be
-    /// added to a file that some databases have already applied.
-    /// </summary>
-    internal string Checksum
+    internal SqlMigration(string file, Func<Stream> open)
+        : this(file, "")
     {
-        get
-        {
-            var text = Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal);
-            if (HasNotRenamedMarker)
-                text = NotRenamedLine().Replace(text, "");
-            text = AllowMarker.Remove(text);
-            return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
-        }
+        Text = new SqlText(file, open);
+        HasInvalidBytes = Text.HasInvalidBytes;
     }
 
+    /// <summary>
+    /// Gets the text of the file. For a file from <see cref="InFolder"/> or <see cref="InAssembly"/>, each call reads
+    /// it again.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The file has changed since it was first read.</exception>
+    public string Sql
+    {
+        get => Text.ReadAll();
+        init => Text = new SqlText(value);
+    }
+
+    internal SqlText Text { get; private init; } = new(Sql);
+
+    /// <inheritdoc cref="SqlDigest.Checksum"/>
+    internal string Checksum => Text.Digest.Checksum;
+
     /// <summary>Whether the file runs even if an equal one was applied under another name.</summary>
-    /// <remarks>Every start hashes every file, so the cheaper search comes first.</remarks>
-    internal bool HasNotRenamedMarker => Sql.Contains("not-renamed", StringComparison.OrdinalIgnoreCase) &&
-        NotRenamedLine().IsMatch(Sql.ReplaceLineEndings("\n"));
+    internal bool HasNotRenamedMarker => Text.Digest.Markers is { HasNotRenamed: true };
 
     /// <summary>
     /// Whether invalid bytes were replaced during decoding. Such a file is rejected only if it is pending, because an
@@ -52,7 +56,7 @@ public sealed partial record SqlMigration(string File, string Sql)
     /// <summary>
     /// Reads the <c>.sql</c> files of a folder, ordered by name with versions compared as lists of numbers, and
     /// <c>R__</c> files last. Names that begin with a dot are ignored. Subfolders are not read, and a step fails if
-    /// they have files that it would skip.
+    /// they have files that it would skip. The texts are not kept in memory, so the files must stay in place.
     /// </summary>
     /// <param name="folder">An absolute path, or one relative to the application's folder.</param>
     /// <exception cref="DirectoryNotFoundException">The folder does not exist.</exception>
@@ -88,7 +92,8 @@ public sealed partial record SqlMigration(string File, string Sql)
         ArgumentNullException.ThrowIfNull(assembly);
         ArgumentNullException.ThrowIfNull(prefix);
         var names = assembly.GetManifestResourceNames().Where(IsSql).ToList();
-        var files = FileOrder.Sort(names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(Read));
+        var files =
+            FileOrder.Sort(names.FindAll(name => name.StartsWith(prefix, StringComparison.Ordinal)).ConvertAll(Read));
         if (files.Count > 0)
             return files;
 
@@ -98,18 +103,12 @@ public sealed partial record SqlMigration(string File, string Sql)
         throw new InvalidOperationException(
             $"The assembly {assembly.GetName().Name} has no SQL files with the prefix '{prefix}'. {remedy}.");
 
-        SqlMigration Read(string name) => Decode(name[prefix.Length..], ReadBytes(name)) with
+        SqlMigration Read(string name) => new(name[prefix.Length..], () => Open(name))
         {
-            FlywaySettings = Decode(name, ReadBytes(name + SettingsExtension)).Sql,
+            FlywaySettings = new SqlText(name, () => Open(name + SettingsExtension)).ReadAll(),
         };
 
-        byte[] ReadBytes(string name)
-        {
-            using var resource = assembly.GetManifestResourceStream(name);
-            var bytes = new byte[resource?.Length ?? 0];
-            resource?.ReadExactly(bytes);
-            return bytes;
-        }
+        Stream Open(string name) => assembly.GetManifestResourceStream(name) ?? Stream.Null;
     }
 
     /// <summary>Returns whether the other file has the same name and text, wherever it was read from.</summary>
@@ -129,22 +128,9 @@ public sealed partial record SqlMigration(string File, string Sql)
 
     internal static bool IsSql(string name) => name.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
 
-    internal static SqlMigration Decode(string file, byte[] bytes)
-    {
-        using var reader =
-            new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        var text = reader.ReadToEnd();
-        return new SqlMigration(file, text)
-        {
-            HasInvalidBytes = reader.CurrentEncoding is UTF8Encoding && !System.Text.Unicode.Utf8.IsValid(bytes),
-        };
-    }
+    /// <summary>Returns a copy that keeps its text in memory.</summary>
+    internal SqlMigration Load() => this with { Text = Text.Load() };
 
     /// <summary>Returns the 1-based line of a character.</summary>
     internal int LineAt(int position) => Sql.AsSpan(0, position).Count('\n') + 1;
-
-    [GeneratedRegex(
-        @"(?<=^\uFEFF?)[ \t]*--[ \t]*aspire-election:[ \t]*not-renamed[ \t]*\n",
-        RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex NotRenamedLine();
 }

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -64,6 +65,7 @@ public static class SqlMigrationsExtensions
         var options = new SqlMigrationOptions();
         configure(options);
         var name = election.Election;
+        election.Services.AddKeyedSingleton(name, new DatabaseLogin(services => PrepareLogin(services, name)));
         return election.AddMigrationStep(services => new SqlMigrationStep(
             name,
             FindDatabase(services, name),
@@ -74,6 +76,17 @@ public static class SqlMigrationsExtensions
         {
             IsObserver = CandidateFactory.GetOptions(services, name).Observer,
         });
+    }
+
+    private static Func<CancellationToken, Task>? PrepareLogin(IServiceProvider services, string election)
+    {
+        if (FindDatabase(services, election)?.Invoke() is not { } database)
+            return null;
+
+        return async cancellationToken =>
+        {
+            await using var connection = await database.OpenWritableAsync(cancellationToken);
+        };
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ internal static class FiguresPage
             .Concat(findings.Rows.Where(r => r.Failed > 0).Select(
                 r => $"\n\"{r.Figure}\": {r.Failed} of {r.Failed + r.Rounds} rounds failed and are excluded.\n"));
         var cache = new CacheTable(findings).Section;
-        var partRuns = findings.PartRuns.Select(run => Describe(run, machine));
+        var partRuns = findings.PartRuns.GroupBy(run => run.Began).Select(parts => Describe([.. parts], machine));
         var firstStart = new FirstStartTable(findings).Section;
         var page = string.Create(CultureInfo.InvariantCulture, $"""
             # Benchmarks
@@ -65,12 +65,14 @@ internal static class FiguresPage
         CultureInfo.InvariantCulture,
         $"{machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}");
 
-    private static string Describe(PartRun run, Machine fullRun)
+    private static string Describe(IReadOnlyList<PartRun> parts, Machine fullRun)
     {
+        var run = parts[0];
+        var names = string.Join(", ", parts.Select(part => $"`{part.Part}`"));
         var machine = run.Machine;
         var otherVersions = machine.Servers.Except(fullRun.Servers).Select(s => $", {s.Key} {s.Value}");
         return string.Create(CultureInfo.InvariantCulture, $"""
-            - **Separate run of `{run.Part}`:** {run.Began:yyyy-MM-dd}, commit {machine.Commit}.
+            - **Separate run of {names}:** {run.Began:yyyy-MM-dd}, commit {machine.Commit}.
               {Describe(machine)}{string.Concat(otherVersions)}.
               The load average was {machine.LoadBefore:0.0} at the start, and {machine.LoadAfter:0.0} at the end.
 

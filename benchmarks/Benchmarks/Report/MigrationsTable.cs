@@ -25,7 +25,7 @@ internal sealed class MigrationsTable(Findings findings)
         {findings.Caption(MigrationScenario.All.Select(scenario => scenario.OwnFigure))}
 
         Each figure is the time [until a new process listens](../../benchmarks/README.md#a-start-with-migrations).
-        {Names.Own} also joins an election, and fences each SQL file.
+        If something is pending, {Names.Own} first acquires a lease, and fences each SQL file.
         """;
 
     private string[] FormatRow(MigrationScenario scenario)

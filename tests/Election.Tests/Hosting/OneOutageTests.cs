@@ -18,11 +18,11 @@ public sealed class OneOutageTests : SimulatedHostTests
     [InlineData(50)]
     public void Paused_renewals_are_one_outage(int seconds) => Run(async () =>
     {
-        using var drill = new Drill(World.Clock);
-        await using var leader = await StartLeaderAsync(new DrilledStore(new InterceptedStore(Store), drill));
+        using var faults = new InjectedFaults(World.Clock);
+        await using var leader = await StartLeaderAsync(new FaultInjectingStore(new InterceptedStore(Store), faults));
         await using var follower = await StartAsync("two", Store);
 
-        drill.Pause(TimeSpan.FromSeconds(seconds));
+        faults.Pause(TimeSpan.FromSeconds(seconds));
         await World.DelayAsync(TimeSpan.FromSeconds(seconds - 0.1));
         Assert.Equal((1, 0), (Count(leader, Start), Count(leader, End)));
 

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Tests.Migrations;
 
 /// <summary>The start of a host that has migrations and does not wait for them itself.</summary>
-public sealed class HostStartTests : SimulatedHostTests
+public sealed partial class HostStartTests : SimulatedHostTests
 {
     private static readonly TimeSpan MigrationTime = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan LongTime = TimeSpan.FromMinutes(2);

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Tests.Migrations;
 
@@ -75,7 +76,7 @@ public sealed class MistypedScriptTests
     [InlineData(" // two rows")]
     public void A_comment_or_punctuation_on_the_line_of_a_COPY_is_ignored(string restOfLine) =>
         Assert.Equal(
-            "1\n2\n", Assert.Single(Parse($"COPY t FROM stdin;{restOfLine}\n1\n2\n\\.\n").Statements).CopyData);
+            "1\n2\n", Assert.Single(Parse($"COPY t FROM stdin;{restOfLine}\n1\n2\n\\.\n").Statements).Rows.Value);
 
     [Theory]
     [InlineData("UPDATE t SET note = $1")]
@@ -116,7 +117,7 @@ public sealed class MistypedScriptTests
     /// <summary>The server reports the syntax errors in the text that it receives.</summary>
     private static List<string> UnsentChanges(RandomScript file, SqlScript script)
     {
-        var sent = WithoutSeparators(string.Concat(script.Statements.Select(each => each.Text + each.CopyData)));
+        var sent = WithoutSeparators(string.Concat(script.Statements.Select(each => each.Text + each.Rows.Value)));
         return file.Changes.FindAll(change => !sent.Contains(WithoutSeparators(change), StringComparison.Ordinal));
     }
 

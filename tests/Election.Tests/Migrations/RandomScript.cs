@@ -1,5 +1,5 @@
 using System.Text;
-using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Tests.Migrations;
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Tests.Migrations;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Tests.Migrations;
 

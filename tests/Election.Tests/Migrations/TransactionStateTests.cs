@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Tests.Migrations;
 

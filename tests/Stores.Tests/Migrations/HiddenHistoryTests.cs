@@ -1,5 +1,5 @@
 using AspireElection.Hosting;
-using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;

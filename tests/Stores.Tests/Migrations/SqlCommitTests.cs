@@ -1,4 +1,4 @@
-using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Tests.Servers;
 
 namespace AspireElection.Tests.Migrations;

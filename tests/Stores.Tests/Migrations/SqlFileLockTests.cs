@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores.Postgres;
 using AspireElection.Tests.Servers;
 using Microsoft.Extensions.Hosting;
@@ -47,7 +48,8 @@ public sealed class SqlFileLockTests(PostgresServer postgres) : SqlFileFacts(pos
             (long)(await QueryAsync("SELECT max(token) + 1 FROM election_fence"))!);
         await using var frozen =
             await Fencing.PostgresFencedTransaction.BeginAsync(source, term, TimeSpan.FromMinutes(5));
-        await frozen.Connection.RunAsync([MigrationSessions.Label(term, isLocal: true)], default);
+        var label = MigrationSessions.LabelSetting(term, isLocal: true);
+        await frozen.Connection.RunAsync([new($"SELECT {label}")], default);
         var statement = frozen.Connection.RunAsync([new("SELECT pg_sleep(600)")], default);
 
         await MigrateAsync(Prices, "UPDATE prices SET cents = 0");

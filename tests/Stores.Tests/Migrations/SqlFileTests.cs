@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores.Postgres;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;

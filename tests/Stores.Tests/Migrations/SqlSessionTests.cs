@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
@@ -189,6 +190,21 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
         });
 
         await MigrateAsync("TABLE initialized", "TABLE initialized");
+    }
+
+    [Fact]
+    public async Task Each_file_has_the_role_and_the_settings_of_the_connection_string()
+    {
+        await QueryAsync("GRANT ALL ON SCHEMA public TO pg_monitor");
+        _source.ConnectionStringBuilder.Options = "-c role=pg_monitor -c work_mem=777";
+        _source.ConnectionStringBuilder.Timezone = "Asia/Tokyo";
+        var file = $"""
+            {Expect("current_user = 'pg_monitor' AND current_setting('work_mem') = '777kB'")};
+            {Expect("current_setting('TimeZone') = 'Asia/Tokyo'")};
+            SET ROLE NONE; SET work_mem = 888; SET TIME ZONE 'UTC'
+            """;
+
+        await MigrateAsync(file, file, file);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using AspireElection.Migrations;
 using AspireElection.Stores;
+using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
@@ -10,8 +11,18 @@ internal static class HostMigrations
         "SQL migrations need an NpgsqlDataSource among the host's services, " +
         "or an election that uses UsePostgres(name).";
 
+    /// <summary>
+    /// How long the database's check runs before the migrations start, and those before the election does. A process
+    /// that is starting spends most of its time on JIT compilation, so concurrent work would delay each.
+    /// </summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
+
+    /// <param name="candidate">The candidate of an election that may have migrations.</param>
+    /// <param name="login">A login to the database that is in progress.</param>
+    /// <param name="startChecks">Fails if a server is unsuitable, in which case nothing may be migrated.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="InvalidOperationException">The migrations have no database, or fail in a test.</exception>
-    public static Task WaitAsync(Candidate candidate, CancellationToken cancellationToken)
+    public static Task WaitAsync(Candidate candidate, Task login, Task startChecks, CancellationToken cancellationToken)
     {
         var store = StoreCapabilities.Of(candidate.Store);
         if (candidate.Context.Node.IsPassive || store.NeedsListener)
@@ -31,12 +42,19 @@ internal static class HostMigrations
 
         return candidate.Work.SuperviseAsync(migrator.Slot.Definition, MigrateAsync, cancellationToken);
 
-        Task MigrateAsync(CancellationToken token)
+        async Task MigrateAsync(CancellationToken token)
         {
+            var clock = candidate.Context.Clock;
+            // A test may reset its database once the host has started, so no check may continue in the background.
+            var check = store.IsLedByTest ? Task.CompletedTask : migrator.CheckForHostAsync(login);
+            await Task.WhenAll(startChecks, check.CompletesWithinAsync(HeadStart, clock, token));
+            token.ThrowIfCancellationRequested();
             var migrated = migrator.WaitForHostAsync(token);
             // The member list shows the replica meanwhile. It could not work as the leader before its host has started.
-            candidate.Lifetime.TryStartSuspended(workload.Context!.Admission.Restrict);
-            return migrated;
+            if (!await migrated.CompletesWithinAsync(HeadStart, clock, token))
+                candidate.Lifetime.TryStartSuspended(workload.Context!.Admission.Restrict);
+
+            await migrated;
         }
     }
 }

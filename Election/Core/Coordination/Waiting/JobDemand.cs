@@ -80,11 +80,12 @@ internal sealed class JobDemand(Candidate node, string job)
     }
 
     /// <summary>Requests a run, unless any node has done so since an observation. Returns the request's ID.</summary>
-    public async Task<long> RequestRunAsync(JobObservation? unlessSince, CancellationToken cancellationToken)
+    public async Task<long> RequestRunAsync(
+        JobObservation? unlessSince, Action<long>? onStored, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
         using var call = Context.Threads.Isolate(cancellationToken);
-        return await node.Work.Operator.DemandRunAsync(job, unlessSince?.LastRequest, call.Token);
+        return await node.Work.Operator.DemandRunAsync(job, unlessSince?.LastRequest, onStored, call.Token);
     }
 
     /// <summary>Lets a leader find a new request before its next poll. Never throws.</summary>

@@ -22,7 +22,9 @@ internal sealed record DatabaseClient(object Identity, Func<IServiceProvider, ob
             return [];
 
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        var clients = registrations.Where(service => service.ServiceType.IsAssignableTo(typeof(DbDataSource)))
+        var clients = registrations
+            .Where(service => service.ServiceType.IsAssignableTo(typeof(DbDataSource)))
+            .Where(service => service.ServiceKey is not PrivateServiceKey)
             .Select(service => OfService(service.ServiceType, service.ServiceKey) with { IsOptional = true })
             .Concat(services.GetKeyedServices<DatabaseClient>(election))
             .DistinctBy(client => client.Identity);

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses a comment that is addressed to a migration tool, but is mistyped or misplaced.</summary>
 internal static partial class Annotations

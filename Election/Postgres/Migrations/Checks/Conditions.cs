@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses SQL that Flyway or Liquibase would skip, or would run only if a condition holds.</summary>
 internal static partial class Conditions
@@ -12,10 +13,15 @@ internal static partial class Conditions
         comments.Any(comment => Changeset().IsMatch(comment.Text));
 
     /// <summary>Returns a value of the <c>.conf</c> file beside a Flyway script, in lower case, or null.</summary>
-    public static string? FlywaySetting(SqlMigration file, string name) =>
-        Setting().Matches(file.FlywaySettings)
+    public static string? FlywaySetting(SqlMigration file, string name)
+    {
+        if (file.FlywaySettings.Length == 0)
+            return null;
+
+        return Setting().Matches(file.FlywaySettings)
             .LastOrDefault(setting => setting.Groups["name"].Value.Equals(name, StringComparison.OrdinalIgnoreCase))
             ?.Groups["value"].Value.Trim().ToLowerInvariant();
+    }
 
     public static void ThrowIfAny(SqlMigration file, IReadOnlyList<SqlComment> comments)
     {
@@ -40,7 +46,7 @@ internal static partial class Conditions
 
     private static bool IsCondition(SqlComment comment) =>
         Directive().IsMatch(comment.Text) ||
-        (Changeset().IsMatch(comment.Text) && Attribute().Matches(comment.Text).Any(MaySwitchOff));
+        (Changeset().IsMatch(comment.Text) && Attribute().Matches(comment.Segment.Value!).Any(MaySwitchOff));
 
     private static bool MaySwitchOff(Match attribute)
     {

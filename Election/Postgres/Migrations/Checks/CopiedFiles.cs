@@ -1,4 +1,6 @@
-namespace AspireElection.Jobs;
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses a pending file that equals an applied or an earlier one, because its SQL would run twice.</summary>
 internal static class CopiedFiles
@@ -13,7 +15,7 @@ internal static class CopiedFiles
             return;
 
         var originals = FirstNamesByChecksum(applied, all);
-        foreach (var file in pending.Where(MayHaveEffect).Select(script => script.Migration))
+        foreach (var file in pending.Where(script => script.MayHaveEffect).Select(script => script.Migration))
         {
             var original = originals.GetValueOrDefault(file.Checksum, file.File);
             if (original == file.File || file.HasNotRenamedMarker || file.Allows(SqlCheck.Copy))
@@ -26,21 +28,17 @@ internal static class CopiedFiles
         }
     }
 
-    /// <summary>A file that only holds a version's place often has a statement such as <c>SELECT 1</c>.</summary>
-    private static bool MayHaveEffect(SqlScript script) => script.Statements.Any(statement =>
-        statement.Keywords != "SELECT " || statement.Text.Contains('(', StringComparison.Ordinal));
-
     /// <summary>A rollback file is never executed, so a migration that reverts another one may equal it.</summary>
     private static Dictionary<string, string> FirstNamesByChecksum(
         Dictionary<string, string> applied, IReadOnlyList<SqlMigration> all)
     {
-        var files = applied.Where(row => !NonTransactionalScript.IsProgressRow(row.Key))
-            .Select(row => (Name: row.Key, Checksum: row.Value))
-            .Concat(all.Where(file => !applied.ContainsKey(file.File)).Select(file => (Name: file.File, file.Checksum)))
-            .ToList();
-        var rollbacks = new RollbackFiles(files.Select(file => file.Name));
-        return files.Where(file => !rollbacks.Contains(file.Name))
-            .DistinctBy(file => file.Checksum)
-            .ToDictionary(file => file.Checksum, file => file.Name);
+        List<string> names = [.. applied.Keys.Where(name => !NonTransactionalScript.IsProgressRow(name))];
+        var rollbacks = new RollbackFiles(names.Concat(all.Select(file => file.File)));
+        Dictionary<string, string> firstNames = [];
+        foreach (var name in names.Where(name => !rollbacks.Contains(name)))
+            firstNames.TryAdd(applied[name], name);
+        foreach (var file in all.Where(file => !applied.ContainsKey(file.File) && !rollbacks.Contains(file.File)))
+            firstNames.TryAdd(file.Checksum, file.File);
+        return firstNames;
     }
 }

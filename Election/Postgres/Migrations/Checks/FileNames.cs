@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses a file whose name shows that the tool it was written for does not run it as a migration.</summary>
 /// <param name="names">The names of all files of the step, including those that were applied.</param>

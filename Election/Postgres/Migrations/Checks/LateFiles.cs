@@ -1,4 +1,6 @@
-namespace AspireElection.Jobs;
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses a pending file that a new database would apply before a file that this one already has.</summary>
 internal static class LateFiles

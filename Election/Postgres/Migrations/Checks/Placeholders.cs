@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses a placeholder that another tool would replace, because the server would receive its name.</summary>
 internal sealed partial class Placeholders(SqlMigration file, ScriptLayout layout)
@@ -17,6 +18,10 @@ internal sealed partial class Placeholders(SqlMigration file, ScriptLayout layou
 
     public void ThrowIfAny()
     {
+        // Each style has one of these characters, and most files have neither.
+        if (file.Sql.AsSpan().IndexOfAny('$', '{') < 0)
+            return;
+
         var position = Candidates().FirstOrDefault(layout.IsCode, defaultValue: -1);
         if (position < 0)
             return;

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Refuses a comment that may begin a rollback, but is no down marker, so the rollback would run.</summary>
 internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout layout)
@@ -35,8 +36,9 @@ internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout l
         SqlComment? firstUp = null;
         SqlComment? repeatedUp = null;
         var hasUpPart = false;
-        foreach (var (index, comment) in layout.Comments.Index())
+        for (var index = 0; index < layout.Comments.Count; index++)
         {
+            var comment = layout.Comments[index];
             if (comment is { IsMarker: true, IsDown: true })
             {
                 // The section ends here, so nothing before this marker was meant to end it.
@@ -87,7 +89,7 @@ internal sealed partial class RollbackComments(SqlMigration file, ScriptLayout l
         var followsStatement = layout.HasStatementBetween(0, comment.Position);
         if (BareHeading().IsMatch(comment.Text))
         {
-            var mayBeNote = !followsStatement || comment.Text.Contains(':', StringComparison.Ordinal);
+            var mayBeNote = !followsStatement || comment.Text.Contains(':');
             return !(mayBeNote && IntroducesCommentedSql(index));
         }
 

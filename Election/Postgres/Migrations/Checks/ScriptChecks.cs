@@ -1,4 +1,6 @@
-namespace AspireElection.Jobs;
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
 
 /// <summary>Checks that the text of a SQL file does here what it does in the tool that it was written for.</summary>
 internal static class ScriptChecks

@@ -1,4 +1,6 @@
-namespace AspireElection.Jobs;
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
 
 /// <summary>The SQL files below a step's folders, which it does not read, and which must not be forgotten.</summary>
 internal sealed class SubfolderFiles
@@ -7,16 +9,12 @@ internal sealed class SubfolderFiles
 
     public SubfolderFiles(IReadOnlyList<SqlMigration> files, ICollection<string> ignoredSubfolders)
     {
-        var ignored = ignoredSubfolders.Select(path => path.Replace('\\', '/').Trim('/') + '/').ToList();
-        foreach (var folder in files.Select(file => file.Folder).OfType<SqlFolder>().Distinct())
+        HashSet<SqlFolder> folders = [];
+        foreach (var file in files)
         {
-            var rollbacks = new RollbackFiles(files.Select(file => file.File).Concat(folder.NestedPaths));
-            var paths = folder.NestedPaths.Where(path => !IsIgnored(path) && !rollbacks.Contains(path));
-            _files.AddRange(paths.Select(path => new NestedFile(folder.FullPath, path, folder.Read(path).Checksum)));
+            if (file.Folder is { } folder && folders.Add(folder) && folder.NestedPaths.Count > 0)
+                Add(folder, files, ignoredSubfolders);
         }
-
-        bool IsIgnored(string path) =>
-            ignored.Exists(subfolder => path.StartsWith(subfolder, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>They are part of the build's version, or a build that only adds one would count as migrated.</summary>
@@ -35,6 +33,17 @@ internal sealed class SubfolderFiles
             $"{file.Path} is in a subfolder of {file.Folder}, so it would be skipped. Move it into that folder, or " +
             "add a step for the subfolder. If it must not run, pass " +
             $"'options => options.IgnoredSubfolders.Add(\"{subfolder}\")' to AddSqlMigrations. No file was applied.");
+    }
+
+    private void Add(SqlFolder folder, IReadOnlyList<SqlMigration> files, ICollection<string> ignoredSubfolders)
+    {
+        var ignored = ignoredSubfolders.Select(path => path.Replace('\\', '/').Trim('/') + '/').ToList();
+        var rollbacks = new RollbackFiles(files.Select(file => file.File).Concat(folder.NestedPaths));
+        var paths = folder.NestedPaths.Where(path => !IsIgnored(path) && !rollbacks.Contains(path));
+        _files.AddRange(paths.Select(path => new NestedFile(folder.FullPath, path, folder.Read(path).Checksum)));
+
+        bool IsIgnored(string path) =>
+            ignored.Exists(subfolder => path.StartsWith(subfolder, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>Names are not compared, because each step records a file relative to its own folder.</summary>

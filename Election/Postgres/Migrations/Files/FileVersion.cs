@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>The version in the name of a SQL file, which begins with the name's first number.</summary>
 /// <param name="Prefix">The text before the version, such as <c>V</c> or <c>Script</c>.</param>
@@ -36,20 +36,32 @@ internal sealed partial record FileVersion(string Prefix, string Numbers, string
     /// <summary>Returns null if the name has no number, or has it in a description, as <c>R__1_views</c> has.</summary>
     public static FileVersion? Of(string name)
     {
-        var match = Version().Match(name);
-        var prefix = match.Groups["prefix"].Value;
-        if (!match.Success || prefix.Contains("__", StringComparison.Ordinal))
+        var start = FindVersion(name);
+        var prefix = name[..start];
+        if (start == name.Length || prefix.Contains("__", StringComparison.Ordinal))
             return null;
 
-        var numbers = match.Groups["numbers"].Value.Split('.', '_').Select(KeyOf);
-        return new(prefix, string.Join(Separator, numbers), name[match.Length..]);
+        var end = EndOfVersion(name, start);
+        var numbers = Array.ConvertAll(name[start..end].Replace('_', '.').Split('.'), KeyOf);
+        return new(prefix, string.Join(Separator, numbers), name[end..]);
+    }
+
+    /// <summary>Whether the position is at the start, or follows the folder of a file or a resource.</summary>
+    public static bool BeginsName(string path, int position) =>
+        position == 0 || path[position - 1] is '.' or '/' or '\\';
+
+    public static int EndOfDigits(string text, int position)
+    {
+        while (char.IsAsciiDigit(At(text, position)))
+            position++;
+        return position;
     }
 
     /// <summary>Returns a key that begins with a digit, and orders numbers of any size by value.</summary>
     public static string KeyOf(string number)
     {
         var digits = number.TrimStart('0');
-        return $"0{(char)digits.Length}{digits}";
+        return "0" + (char)digits.Length + digits;
     }
 
     private static string WithoutTrailingZeros(ReadOnlySpan<char> numbers)
@@ -59,17 +71,62 @@ internal sealed partial record FileVersion(string Prefix, string Numbers, string
         return numbers.ToString();
     }
 
+    // Every start reads the versions, and a pattern would take longer to compile than these methods take to run.
+    private static char At(string text, int position) => position < text.Length ? text[position] : '\0';
+
+    private static bool HasDescriptionAt(string name, int position) =>
+        At(name, position) == '_' && At(name, position + 1) == '_';
+
+    private static bool FollowsLetterV(string name, int position) =>
+        position > 0 && name[position - 1] is 'V' or 'v' && BeginsName(name, position - 1);
+
+    /// <summary>The folder before a name such as <c>V1__a</c> may have numbers too.</summary>
+    private static int FindVersion(string name)
+    {
+        for (var start = 2; start < name.Length; start++)
+        {
+            if (IsFlywayVersion(name, start))
+                return start;
+        }
+
+        var digit = 0;
+        while (digit < name.Length && !char.IsAsciiDigit(name[digit]))
+            digit++;
+        return digit;
+    }
+
+    private static bool IsFlywayVersion(string name, int position)
+    {
+        if (!char.IsAsciiDigit(name[position]) || !FollowsLetterV(name, position))
+            return false;
+
+        while (!HasDescriptionAt(name, position) && At(name, position) is '.' or '_' or (>= '0' and <= '9'))
+            position++;
+        return HasDescriptionAt(name, position);
+    }
+
     /// <summary>An underscore separates numbers only in Flyway's names. Elsewhere, it begins the description.</summary>
-    [GeneratedRegex(
-        """
-        \A(?<prefix>(.*?[./\\])?[Vv](?=[0-9][0-9._]*__) | [^0-9]*)
-        (?<numbers>
-            [0-9]+([._][0-9]+)*(?=__)
-            | (?<=(\A|[./\\])[Vv])[0-9]+(\.[0-9]+|_[0-9]+(?![0-9A-Za-z]))*
-            | [0-9]+(\.[0-9]+)*)
-        """,
-        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
-    private static partial Regex Version();
+    private static int EndOfVersion(string name, int start)
+    {
+        var end = EndOfDigits(name, start);
+        var last = end;
+        while (At(name, last) is '.' or '_' && char.IsAsciiDigit(At(name, last + 1)))
+            last = EndOfDigits(name, last + 1);
+        if (HasDescriptionAt(name, last))
+            return last;
+
+        while (end < last)
+        {
+            var next = EndOfDigits(name, end + 1);
+            var isNumber = name[end] == '.' || (FollowsLetterV(name, start) && !char.IsAsciiLetter(At(name, next)));
+            if (!isNumber)
+                break;
+
+            end = next;
+        }
+
+        return end;
+    }
 
     [GeneratedRegex(@"\A([._-](?<number>[0-9]+)(?![0-9]|[A-Za-z]{2}))*(?<letter>[a-z](?![A-Za-z]))?")]
     private static partial Regex FurtherParts();

@@ -1,4 +1,6 @@
-namespace AspireElection.Jobs;
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
 
 /// <summary>Describes the history table of another tool. Most tools let the user choose that table's name.</summary>
 /// <param name="Name">The tool's name, for display.</param>
@@ -25,7 +27,7 @@ internal sealed record MigrationTool(string Name, string[] Columns, string Query
             WHERE is_applied AND version_id > 0
             """)
         {
-            HasFormat = file => file.Sql.Contains("+goose", StringComparison.OrdinalIgnoreCase),
+            HasFormat = file => Mentions(file, "+goose"),
         },
         new("golang-migrate", ["version", "dirty"], "SELECT NULL, version, true FROM history")
         {
@@ -35,7 +37,7 @@ internal sealed record MigrationTool(string Name, string[] Columns, string Query
         new("dbmate", ["version"], "SELECT NULL, version, false FROM history")
         {
             Table = "schema_migrations",
-            HasFormat = file => file.Sql.Contains("migrate:up", StringComparison.OrdinalIgnoreCase),
+            HasFormat = file => Mentions(file, "migrate:up"),
         },
         new("sql-migrate", ["id", "applied_at"], "SELECT id, NULL, false FROM history") { Table = "gorp_migrations" },
         new("node-pg-migrate", ["name", "run_on"], "SELECT name || '.sql', NULL, false FROM history")
@@ -50,4 +52,7 @@ internal sealed record MigrationTool(string Name, string[] Columns, string Query
 
     /// <summary>Whether a file has what only this tool needs, so that it was written for it.</summary>
     public Func<SqlMigration, bool> HasFormat { get; private init; } = _ => false;
+
+    private static bool Mentions(SqlMigration file, string word) =>
+        file.Text.Excerpts().Any(text => text.Contains(word, StringComparison.OrdinalIgnoreCase));
 }

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Reads the histories that other migration tools keep on the search path.</summary>
 internal static class ToolHistories
@@ -24,7 +24,7 @@ internal static class ToolHistories
         var columns = $"{{{string.Join(',', MigrationTool.All.SelectMany(tool => tool.Columns))}}}";
         var tables = await connection.QueryAsync(
             [Sql.Command(FindTables, columns)],
-            row => (Name: row.GetString(0), Tool: ToolOf(row.GetString(1), row.GetString(2).Split(','))),
+            row => new Table(row.GetString(0), ToolOf(row.GetString(1), row.GetString(2).Split(','))),
             cancellationToken);
         List<ToolHistory> histories = [];
         foreach (var (table, tool) in tables)
@@ -49,4 +49,6 @@ internal static class ToolHistories
             row => new ToolHistory.Row(row[0] as string, row[1] as string, row[2] is true),
             cancellationToken);
     }
+
+    private sealed record Table(string Name, MigrationTool? Tool);
 }

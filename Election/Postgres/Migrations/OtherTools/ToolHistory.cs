@@ -1,4 +1,6 @@
-namespace AspireElection.Jobs;
+using AspireElection.Jobs;
+
+namespace AspireElection.Migrations;
 
 /// <summary>The files that another migration tool has applied, which must not run again.</summary>
 internal sealed class ToolHistory

@@ -1,4 +1,4 @@
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Where a <see cref="SqlComment"/> is, relative to the statements.</summary>
 internal enum CommentPlace

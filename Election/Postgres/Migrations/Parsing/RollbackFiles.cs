@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>Recognizes the files with which other migration tools undo a migration.</summary>
 /// <param name="names">The names of all files of the step, including those that were applied.</param>

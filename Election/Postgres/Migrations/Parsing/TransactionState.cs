@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using AspireElection.Jobs;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Migrations;
 
 /// <summary>
 /// Finds state that a file's own <c>COMMIT</c> would end. That statement is not sent, because the file is one
@@ -36,7 +37,7 @@ internal sealed partial class TransactionState
     public static void ThrowIfOutlivesCommit(IEnumerable<SqlScript> pending, IEnumerable<SqlMigration> files)
     {
         HashSet<string>? settingRoutines = null;
-        foreach (var script in pending.Where(script => script.Statements.Any(statement => statement.FollowsCommit)))
+        foreach (var script in pending.Where(script => script.HasInnerCommit))
         {
             settingRoutines ??= new(files.SelectMany(SettingRoutinesOf), StringComparer.OrdinalIgnoreCase);
             var state = new TransactionState(script.Migration, settingRoutines);
@@ -47,14 +48,18 @@ internal sealed partial class TransactionState
 
     private static IEnumerable<string> SettingRoutinesOf(SqlMigration file)
     {
-        if (!LocalSettingsOf(file.Sql).Any())
+        // An applied file may be too large to load, but such a file rarely defines a routine with a local setting.
+        var excerpts = file.Text.Excerpts();
+        if (!excerpts.Any(text => LocalSettingsOf(text).Any()) || !excerpts.Any(RoutineWord().IsMatch))
             return [];
 
         try
         {
-            return SqlSplitter.Split(file.Sql, out _)
+            var sql = file.Sql;
+            return SqlSplitter.Split(sql, new(sql))
                 .Where(statement => statement.CreatesRoutine && LocalSettingsOf(statement.Text).Any())
-                .Select(statement => Call().Match(statement.Text).Groups["name"].Value);
+                .Select(statement => Call().Match(statement.Text).Groups["name"].Value)
+                .ToList();
         }
         catch (FormatException)
         {
@@ -66,8 +71,12 @@ internal sealed partial class TransactionState
     private static IEnumerable<string> LocalSettingsOf(string sql) =>
         NamesIn(LocalSet(), sql).Concat(NamesIn(LocalSetConfig(), sql)).Where(name => !Harmless().IsMatch(name));
 
-    private static IEnumerable<string> NamesIn(Regex pattern, string sql) =>
-        pattern.Matches(sql).Select(match => match.Groups["name"].Value);
+    private static IEnumerable<string> NamesIn(Regex pattern, string sql)
+    {
+        // A MatchCollection would keep every match, and a statement may have millions of words.
+        for (var match = pattern.Match(sql); match.Success; match = match.NextMatch())
+            yield return match.Groups["name"].Value;
+    }
 
     private void Read(SqlStatement statement)
     {
@@ -111,8 +120,8 @@ internal sealed partial class TransactionState
         if (!Array.Exists(s_executing, statement.Is))
             return;
 
-        var calls = NamesIn(Call(), statement.Text).Where(_settingRoutines.Contains);
-        foreach (var name in LocalSettingsOf(statement.Text).Concat(_settingRoutines.Count > 0 ? calls : []))
+        var calls = _settingRoutines.Count > 0 ? NamesIn(Call(), statement.Text).Where(_settingRoutines.Contains) : [];
+        foreach (var name in LocalSettingsOf(statement.Text).Concat(calls))
             _settings[name] = Here("the local setting");
 
         Origin Here(string kind) => new(kind, statement.Line, _commits);
@@ -155,6 +164,9 @@ internal sealed partial class TransactionState
 
     [GeneratedRegex(@"\b(?<name>\w+)""?\s*\(", Options)]
     private static partial Regex Call();
+
+    [GeneratedRegex("FUNCTION|PROCEDURE", Options)]
+    private static partial Regex RoutineWord();
 
     [GeneratedRegex(@"(?<name>\w+)", Options)]
     private static partial Regex Word();
