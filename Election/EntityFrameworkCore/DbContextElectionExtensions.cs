@@ -1,4 +1,5 @@
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Stores.EntityFrameworkCore;
 using AspireElection.Stores.Records;
 using AspireElection.Stores.Sql;
@@ -44,6 +45,7 @@ public static class DbContextElectionExtensions
         ArgumentNullException.ThrowIfNull(election);
         var options = new SqlStoreOptions();
         configure?.Invoke(options);
+        EnsureCreatedFilter.Hide(options.Table);
         election.Services.TryAddSingleton<SharedRecordStores>();
         AddDatabaseClients<TContext>(election);
         return election.UseStore(services => new ContextStore<TContext>(services, election.Election, options).Create());
@@ -92,6 +94,7 @@ public static class DbContextElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         AddDatabaseClients<TContext>(election);
+        election.Services.AddKeyedSingleton(election.Election, ContextLogin.Of<TContext>(election.Election));
         return election.AddMigrationStep(services => new ContextMigrationStep(
             election.Election,
             () => ContextScope.Create<TContext>(services, election.Election),

@@ -59,6 +59,12 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
         CREATE UNLOGGED TABLE IF NOT EXISTS {WaitersTable}
         """;
 
+    public static string[] TableNames =>
+    [
+        "election_terms", "election_marker", "node_records", "election_ledger", "election_ledger_fence", "election_log",
+        "election_waiters",
+    ];
+
     public async Task<Tables> EnsureAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var found = await InspectAsync(connection, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Net;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
@@ -63,6 +64,10 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
         return BlockingConnection.Open(server, ClientSettings.Of(connection), database: 0, timeout);
     }
+
+    /// <summary>Runs a request that bypasses the client. Its argument is null unless Sentinel names a server.</summary>
+    public Task<T> RunOnSentinelPrimaryAsync<T>(Func<EndPoint?, Task<T>> request) =>
+        _sentinel?.RunOnAddressAsync(request) ?? request(null);
 
     /// <summary>Runs a script that is built on <c>Lease.lua</c>.</summary>
     /// <param name="script">The Lua script to run.</param>

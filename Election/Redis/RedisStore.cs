@@ -36,7 +36,9 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
     private readonly RedisLedger _ledger;
     private readonly Observations _observations;
     private readonly ReplicaConfirmation? _confirmation;
+    private readonly BlockingRenewer _separateRenewer;
     private readonly BlockingRenewer? _blockingRenewer;
+    private readonly OverdueRenewals _overdueRenewals;
     private readonly HeldTerms<HeldLease> _held = new();
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisQueueEntry> _queueEntries = new();
 
@@ -82,10 +84,12 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
         ConfirmByReplicas = confirmByReplicas;
         if (confirmByReplicas > 0)
             _confirmation = ReplicaConfirmation.For(connection, _calls, clock, confirmByReplicas);
+        _separateRenewer = new BlockingRenewer(connection, _calls, _held);
+        _overdueRenewals = new OverdueRenewals(_calls, _separateRenewer);
         // With replicas to confirm or with Sentinels, a safe renewal needs more than the script.
         var usesSentinel = _calls.UsesSentinel || !string.IsNullOrEmpty(connection.CopyOptions().ServiceName);
         if (confirmByReplicas == 0 && !usesSentinel)
-            _blockingRenewer = new BlockingRenewer(connection, _calls, _held);
+            _blockingRenewer = _separateRenewer;
         _connection = new ConnectionWatch(connection, Listeners);
     }
 
@@ -125,6 +129,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
     StoreCapabilities IStoreCapabilities.Capabilities => field ??= StoreCapabilities.OfKind(Kind) with
     {
         Clock = _clock,
+        ReadValueAsync = _ledger.ReadValueAsync,
         RenewBlocking = _blockingRenewer is null ? null : _blockingRenewer.Renew,
         StartCheck = _calls.Servers.VerifyIfConnectedAsync,
     };
@@ -187,17 +192,11 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
         var replicationId = _confirmation is null
             ? null
             : await _confirmation.GetReplicationIdAsync(timeout, cancellationToken);
-        RedisValue[] values = [term.Token, LeaseState.ToMilliseconds(leaseDuration)];
-        // Each term has a separate renewal request, so that its trust window starts when that request is sent. The
-        // client batches requests that are due at the same time.
-        var result = await _calls.RunLeaseScriptAsync(
-            connection is null ? RedisScript.Renew : RedisScript.RenewConnected,
-            term.Election,
-            term.Candidate.ToString(),
-            values,
-            timeout,
-            cancellationToken);
-        if ((int)result == 1)
+        var script = connection is null ? RedisScript.Renew : RedisScript.RenewConnected;
+        var renewal = RenewOnClientAsync(script, term, leaseDuration, cancellationToken);
+        // The replicas' confirmation needs the client, so a renewal that overtakes its requests would gain nothing.
+        var answer = await (_confirmation is null ? _overdueRenewals.WaitAsync(renewal, term, leaseDuration) : renewal);
+        if (answer == RenewAnswer.Renewed)
         {
             if (replicationId is not null)
                 await _confirmation!.ConfirmAsync(replicationId, timeout, cancellationToken);
@@ -298,12 +297,29 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
     {
         using var detached = CallerContext.Leave();
         _connection.Dispose();
-        _blockingRenewer?.Dispose();
+        _separateRenewer.Dispose();
         _calls.DeadConnectionTimeout?.Restore(ConnectionType.Interactive);
         _calls.DeadConnectionTimeout?.Restore(ConnectionType.Subscription);
         foreach (var lease in _held.All)
             lease.Connection?.Abort();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>
+    /// Each term has a separate renewal request, so that its trust window starts when that request is sent. The client
+    /// batches requests that are due at the same time.
+    /// </summary>
+    private async Task<RenewAnswer> RenewOnClientAsync(
+        RedisScript script, Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        var result = await _calls.RunLeaseScriptAsync(
+            script,
+            term.Election,
+            term.Candidate.ToString(),
+            [term.Token, LeaseState.ToMilliseconds(leaseDuration)],
+            RequestTimeout.ForLease(leaseDuration),
+            cancellationToken);
+        return (int)result == 1 ? RenewAnswer.Renewed : RenewAnswer.Lost;
     }
 
     private void Forget(Term term) => _held.Remove(term)?.Connection?.Dispose();

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AspireElection.Stores;
 using AspireElection.Stores.Records;
 using AspireElection.Stores.Sql;
 using Microsoft.Extensions.DependencyInjection;
@@ -63,6 +64,7 @@ public static class SqlElectionExtensions
         ArgumentNullException.ThrowIfNull(createConnection);
         var options = new SqlStoreOptions();
         configure?.Invoke(options);
+        EnsureCreatedFilter.Hide(options.Table);
         election.Services.TryAddSingleton<SharedRecordStores>();
         election.AddDatabaseClient(new(createConnection, createConnection, IsCreated: true));
         return election.UseStore(services => SharedSqlStores.Get(

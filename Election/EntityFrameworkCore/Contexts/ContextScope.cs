@@ -8,10 +8,15 @@ namespace AspireElection.Stores.EntityFrameworkCore;
 internal sealed class ContextScope : IDisposable, IAsyncDisposable
 {
     private readonly AsyncServiceScope _scope;
+    private readonly Func<ContextScope> _createAnother;
     private DbContext? _resolved;
     private DbContext? _created;
 
-    private ContextScope(AsyncServiceScope scope) => _scope = scope;
+    private ContextScope(AsyncServiceScope scope, Func<ContextScope> createAnother)
+    {
+        _scope = scope;
+        _createAnother = createAnother;
+    }
 
     public DbContext Context => _resolved ?? _created!;
 
@@ -19,7 +24,7 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
     public static ContextScope Create<TContext>(IServiceProvider services, string election)
         where TContext : DbContext
     {
-        var result = new ContextScope(services.CreateAsyncScope());
+        var result = new ContextScope(services.CreateAsyncScope(), () => Create<TContext>(services, election));
         try
         {
             var scoped = result._scope.ServiceProvider;
@@ -39,6 +44,17 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
             result.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Whether the context is a singleton, or all of its instances were given one connection.</summary>
+    /// <inheritdoc cref="Providers.GetConnection" path="/exception"/>
+    public bool HasSharedConnection()
+    {
+        if (!Providers.IsRelational(Context.Database))
+            return false;
+
+        using var another = _createAnother();
+        return Providers.GetConnection(another.Context.Database) == Providers.GetConnection(Context.Database);
     }
 
     /// <summary>Blocks, because a scope refuses synchronous disposal if a service is only asynchronous.</summary>

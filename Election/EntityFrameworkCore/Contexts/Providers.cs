@@ -1,7 +1,8 @@
 using System.Data.Common;
 using AspireElection.Stores.Sql;
-using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
 
@@ -21,7 +22,11 @@ internal static class Providers
     public static bool IsMySql(DatabaseFacade database) =>
         database.ProviderName?.Contains("MySql", StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <inheritdoc cref="GetConnection"/>
+    /// <summary>Unlike EF Core's <c>IsRelational</c>, this does not build the model.</summary>
+    public static bool IsRelational(DatabaseFacade database) =>
+        database.GetInfrastructure().GetService<IRelationalConnection>() is not null;
+
+    /// <inheritdoc cref="GetConnection" path="/exception"/>
     public static bool HasDoubtfulAddress(DatabaseFacade database)
     {
         var connection = GetConnection(database);
@@ -31,12 +36,13 @@ internal static class Providers
         return isKnownServer && SqlTarget.HasDoubtfulAddress(new() { ConnectionString = connection.ConnectionString });
     }
 
+    /// <summary>Unlike <c>GetDbConnection</c>, this creates neither the model nor most of the services.</summary>
     /// <exception cref="UnusableConnectionException">The connection string is invalid.</exception>
     public static DbConnection GetConnection(DatabaseFacade database)
     {
         try
         {
-            return database.GetDbConnection();
+            return database.GetService<IRelationalConnection>().DbConnection;
         }
         catch (Exception exception) when (DoubtfulAddress.IsParseError(exception))
         {

@@ -11,30 +11,24 @@ namespace AspireElection.Fencing;
 internal sealed class PostgresFence(
     NpgsqlConnection connection, NpgsqlDataSource dataSource, Term term, TimeSpan leaseDuration)
 {
-    private const string Table = "election_fence";
-
-    // IF NOT EXISTS is not enough: two sessions that create the table concurrently collide in the catalog (23505).
-    private const string LockForCreation =
-        "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
-
-    private const string Create = """
-        CREATE TABLE IF NOT EXISTS election_fence (
-            election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL)
-        """;
-
-    // These settings make the server cancel the statement of a disconnected client and abort the transaction of an
-    // unresponsive one.
-    private const string SetTimeouts = """
-        SELECT set_config('idle_in_transaction_session_timeout', $1, true), set_config('lock_timeout', $2, true),
-            CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', true) END
-        """;
-
-    private const string AcquireFence = """
+    /// <summary>Locks the fence, and affects no row if the term is stale. Takes <see cref="Sql.ForTerm"/>.</summary>
+    public const string Acquire = """
         INSERT INTO election_fence AS f (election, token, node_id, incarnation) VALUES ($1, $2, $3, $4)
         ON CONFLICT (election) DO UPDATE
             SET token = excluded.token, node_id = excluded.node_id, incarnation = excluded.incarnation
             WHERE f.token < excluded.token
             OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
+        """;
+
+    private const string Table = "election_fence";
+
+    private const string Create = $"CREATE TABLE IF NOT EXISTS {Table} ({PostgresFenceTable.Columns})";
+
+    // These settings make the server cancel the statement of a disconnected client and abort the transaction of an
+    // unresponsive one.
+    private const string Timeouts = """
+        set_config('idle_in_transaction_session_timeout', $4, true), set_config('lock_timeout', $5, true),
+            CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', true) END
         """;
 
     private static readonly ConditionalWeakTable<NpgsqlDataSource, object> SourcesWithFenceTable = [];
@@ -80,6 +74,27 @@ internal sealed class PostgresFence(
         }
     }
 
+    /// <summary>
+    /// Creates the statement that precedes <see cref="Acquire"/>. A caller may send both itself once a transaction of
+    /// <see cref="BeginAsync"/> has committed.
+    /// </summary>
+    /// <param name="more">Further expressions to evaluate, separated by commas.</param>
+    public NpgsqlBatchCommand CreateSettings(string? more = null)
+    {
+        var select = _mayAnnounce is true ? $"{PostgresFenceHolders.Announce}, {Timeouts}" : $"SELECT {Timeouts}";
+        return Sql.Command(
+            more is null ? select : $"{select}, {more}",
+            term.Election,
+            term.Token,
+            Table,
+            Sql.Milliseconds(leaseDuration),
+            Sql.Milliseconds(PostgresFenceHolders.LockTimeoutFor(leaseDuration)));
+    }
+
+    /// <summary>Commits a transaction that only locks the fence, which is a write even if the term is stale.</summary>
+    public Task TouchAsync(CancellationToken cancellationToken) =>
+        connection.RunAsync([CreateSettings(), Sql.ForTerm(term, Acquire)], cancellationToken);
+
     private async Task EnsureTableAsync(CancellationToken cancellationToken)
     {
         if (SourcesWithFenceTable.TryGetValue(dataSource, out _))
@@ -87,20 +102,18 @@ internal sealed class PostgresFence(
 
         // A role that may only write to existing tables cannot even run CREATE TABLE IF NOT EXISTS.
         if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken) is true)
-            await connection.RunAsync([new(LockForCreation), new(Create)], cancellationToken);
+        {
+            await connection.RunAsync(
+                [new($"SELECT {PostgresFenceTable.CreationLock}::text"), new(Create)], cancellationToken);
+        }
+
         SourcesWithFenceTable.AddOrUpdate(dataSource, dataSource);
     }
 
     private async Task LockAsync(NpgsqlBatchCommand[] following, CancellationToken cancellationToken)
     {
-        var setTimeouts = Sql.Command(
-            SetTimeouts,
-            Sql.Milliseconds(leaseDuration),
-            Sql.Milliseconds(PostgresFenceHolders.LockTimeoutFor(leaseDuration)));
-        NpgsqlBatchCommand[] announce =
-            _mayAnnounce is true ? [Sql.Command(PostgresFenceHolders.Announce, term.Election, term.Token, Table)] : [];
-        var acquire = Sql.ForTerm(term, AcquireFence);
-        await using var batch = connection.Batch([setTimeouts, .. announce, acquire, .. following]);
+        var acquire = Sql.ForTerm(term, Acquire);
+        await using var batch = connection.Batch([CreateSettings(), acquire, .. following]);
         await batch.ExecuteNonQueryAsync(cancellationToken);
         if (acquire.RecordsAffected == 1)
             return;

@@ -27,6 +27,13 @@ internal sealed class LeaseServer(
     // inserts a new row.
     private const string InsertMarker = "INSERT INTO election_marker DEFAULT VALUES ON CONFLICT DO NOTHING";
 
+    // Some servers keep unlogged tables through a crash, but its recovery also resets the statistics. Before version
+    // 15, reading them waits for another process.
+    private const string DeleteSurvivingMarker = """
+        DELETE FROM election_marker WHERE CASE WHEN current_setting('server_version_num')::int >= 150000 THEN
+            pg_stat_get_bgwriter_stat_reset_time() BETWEEN greatest(made, pg_postmaster_start_time()) AND now() END
+        """;
+
     // A longer lease duration is flushed to disk before it takes effect, because after a crash the duration in the
     // lease row is the upper bound for all terms that were lost.
     private const string UpdateLeaseDuration = """
@@ -91,7 +98,7 @@ internal sealed class LeaseServer(
         // A crash may undo these changes, so they do not wait for the disk.
         await connection.RunAsync(
             [
-                WaiterRegistry.Sweep(), RenewalRecords.Sweep(), new(InsertMarker),
+                WaiterRegistry.Sweep(), RenewalRecords.Sweep(), new(DeleteSurvivingMarker), new(InsertMarker),
                 new($"SELECT {Sql.AsynchronousCommit}"),
             ],
             cancellationToken);

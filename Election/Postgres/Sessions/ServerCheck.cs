@@ -39,8 +39,7 @@ internal static class ServerCheck
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
-            // Amazon Aurora can refuse these functions. It also keeps the unlogged marker, so only a recent start of
-            // the server reveals a failover there.
+            // Amazon Aurora can refuse these functions. The start time still distinguishes its servers.
             return "-";
         }
     }

@@ -26,6 +26,8 @@ internal static class ErrorResponses
             + $"ACL SETUSER <user> {RedisErrors.Permissions}"),
         (["Lua scripting support disabled"], "is a Garnet server without Lua",
             $"start it with {RedisErrors.GarnetFlags}"),
+        (["not allowed from script"], "does not allow a command in scripts",
+            "the store needs TIME there, and INFO for ConfirmByReplicas and FailoverOnDisconnect"),
         (["No such master"], "is a Sentinel that does not monitor this service",
             "correct serviceName in the connection string"),
         (["unknown command 'SENTINEL'", "unknown command `SENTINEL`"], "is not a Sentinel",

@@ -23,8 +23,11 @@ internal sealed class LazyRedisStore(
     public override string Promise => RedisStore.GetGuarantee(confirmByReplicas);
 
     /// <summary>Blocking renewals are added when the client is created, because they depend on its options.</summary>
-    internal override StoreCapabilities Capabilities =>
-        _capabilities ?? (field ??= RedisStore.CommonCapabilities with { StartCheck = CheckAsync });
+    internal override StoreCapabilities Capabilities => _capabilities ?? (field ??= RedisStore.CommonCapabilities with
+    {
+        ReadValueAsync = ForwardReadValueAsync,
+        StartCheck = CheckAsync,
+    });
 
     private LazyConnection<IElectionStore> Store =>
         field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Connect));

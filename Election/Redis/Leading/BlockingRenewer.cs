@@ -6,7 +6,8 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Renews leases without the thread pool. It runs the ordinary script on one separate connection per server.
+/// Renews leases without the thread pool or the client. It runs the ordinary script on one separate connection per
+/// server.
 /// </summary>
 internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls calls, HeldTerms<HeldLease> held)
     : IDisposable
@@ -47,13 +48,21 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
         return renewals.Select(renewal => renewal.Task);
     }
 
+    /// <summary>Renews terms on one server. Blocks until all the returned tasks have completed.</summary>
+    public IEnumerable<Task<RenewAnswer>> Renew(EndPoint server, IEnumerable<Term> terms, TimeSpan leaseDuration)
+    {
+        var renewals = terms.Select(term => new Renewal(term)).ToList();
+        RenewOn(server, renewals, leaseDuration);
+        return renewals.Select(renewal => renewal.Task);
+    }
+
     public void Dispose()
     {
         foreach (var connection in _connections.Values)
             connection.Dispose();
     }
 
-    private EndPoint FindPrimary(Term term)
+    public EndPoint FindPrimary(Term term)
     {
         var primaries = KnownPrimaries.Find(client, KeysOf(term)[0]);
         if (primaries is [var primary])

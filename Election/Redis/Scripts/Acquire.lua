@@ -58,7 +58,14 @@ if known_terms_ended and (is_own or not current) then
   end
 end
 
+local ttl = current and redis.call('PTTL', lease_key) or 0
 -- A lease without an expiry, for example after a manual PERSIST, would never become free.
-if current and redis.call('PTTL', lease_key) < 0 then redis.call('PEXPIRE', lease_key, lease_ms) end
+if ttl < 0 then redis.call('PEXPIRE', lease_key, lease_ms) end
+local limited = limit_remaining(ttl, redis.call('HGET', term_key, 'lease'))
+if limited < ttl then
+  redis.call('PEXPIRE', lease_key, format_int(limited))
+  -- Otherwise, the expired lease would look evicted, and be restored.
+  redis.call('HSET', term_key, 'copy', format_int(math.floor(now / 1000) + limited) .. ':' .. current)
+end
 redis.call('ZADD', queue_key, -tonumber(priority), candidate)
 return {format_int(redis.call('ZRANK', queue_key, candidate)), format_int(now), unpack(state())}

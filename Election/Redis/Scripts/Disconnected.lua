@@ -11,7 +11,7 @@ if run_id == '' or run_id ~= seen_run_id then return '' end
 -- Whatever killed one leader may kill each successor, so allow one such failover per lease duration. Otherwise the
 -- lease has to expire, which gives the remaining nodes time.
 local now = microseconds()
-if now - tonumber(redis.call('HGET', term_key, 'cut') or '0') < lease_ms * 1000 then return '' end
+if math.abs(now - tonumber(redis.call('HGET', term_key, 'cut') or '0')) < lease_ms * 1000 then return '' end
 if is_final ~= '1' then return 'closed' end
 redis.call('HSET', term_key, 'cut', format_int(now))
 return release(ARGV[3])

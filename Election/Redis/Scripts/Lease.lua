@@ -29,6 +29,12 @@ local function lease_copy(token, now, lease_ms)
   return format_int(math.floor(now / 1000) + tonumber(lease_ms)) .. ':' .. token .. ':' .. candidate
 end
 
+-- Key expiry follows the server's wall clock, so after that was set back, a lease has more time left than its duration.
+-- No leader trusts it for longer than the duration, which is false if the term key is missing.
+local function limit_remaining(remaining, duration)
+  return duration and math.min(remaining, tonumber(duration)) or remaining
+end
+
 -- Returns the lease state that waiting and observing nodes need. Script results and pub/sub messages use the same
 -- fields.
 local function state()
@@ -37,7 +43,7 @@ local function state()
   local status, holder, token, remaining = 'free', '', last[1] or '0', 0
   if current then
     local head, name = string.match(current, '^([^:]*):(.*)$')
-    status, holder, remaining = 'held', name, redis.call('PTTL', lease_key)
+    status, holder, remaining = 'held', name, limit_remaining(redis.call('PTTL', lease_key), last[4])
     if head == 'reserved' then status = 'reserved' else token = head end
   end
   return {status, format_int(remaining), token, holder,

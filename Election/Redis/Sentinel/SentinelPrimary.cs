@@ -47,12 +47,19 @@ internal sealed class SentinelPrimary
     }
 
     /// <exception cref="StoreUnavailableException">A failover is in progress. The request may have run.</exception>
-    public async Task<T> RunAsync<T>(Func<RedisTarget, Task<T>> request, string keyPrefix)
+    public Task<T> RunAsync<T>(Func<RedisTarget, Task<T>> request, string keyPrefix) => RunOnAddressAsync(primary =>
     {
-        var primary = await ResolveAsync();
         var server = primary is null ? null : Find(primary) ?? throw Unavailable(
             $"was replaced by {RedisErrors.Name(primary)}, to which the client has not connected yet");
-        var result = await request(new RedisTarget(_connection.GetDatabase(), keyPrefix, server));
+        return request(new RedisTarget(_connection.GetDatabase(), keyPrefix, server));
+    });
+
+    /// <summary>Passes the primary's address to a request, or null if the client must select the server.</summary>
+    /// <exception cref="StoreUnavailableException">A failover is in progress. The request may have run.</exception>
+    public async Task<T> RunOnAddressAsync<T>(Func<EndPoint?, Task<T>> request)
+    {
+        var primary = await ResolveAsync();
+        var result = await request(primary);
         return Equals(await ResolveAsync(), primary)
             ? result
             : throw Unavailable("was replaced in a Sentinel failover during the request");

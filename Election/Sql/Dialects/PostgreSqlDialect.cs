@@ -36,20 +36,19 @@ internal sealed class PostgreSqlDialect : Dialect
         keys => $"SELECT record_key FROM {table} WHERE record_key IN ({keys}) ORDER BY record_key FOR UPDATE") +
         CommitDurably;
 
-    public override string CreateRecordsTable(TableName table) =>
-        CreateTable(table, "records", "record_key text PRIMARY KEY, version text NOT NULL, content text NOT NULL");
+    public override string CreateRecordsTable(TableName table) => CreateTable(
+        table,
+        PostgresScripts.CreationLock("records"),
+        "record_key text PRIMARY KEY, version text NOT NULL, content text NOT NULL");
 
     public override string CountTables(TableName table) => $"SELECT count(to_regclass('{table}'))";
 
-    /// <summary><c>PostgresFencedTransaction</c> uses the same table and lock, so both share one fence.</summary>
-    public override string CreateFenceTable(TableName table) => CreateTable(
-        table,
-        "fence",
-        "election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL");
+    public override string CreateFenceTable(TableName table) =>
+        CreateTable(table, PostgresFenceTable.CreationLock, PostgresFenceTable.Columns);
 
     /// <summary>It shares the fence's lock, because both statements may create the schema.</summary>
     public override string CreateCommitTable(TableName table) =>
-        CreateTable(table, "fence", DefineCommitColumns("text NOT NULL", "text NOT NULL"));
+        CreateTable(table, PostgresFenceTable.CreationLock, DefineCommitColumns("text NOT NULL", "text NOT NULL"));
 
     /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
     public override string CheckTransaction(TableName table) => "SAVEPOINT election_fence";
@@ -79,11 +78,10 @@ internal sealed class PostgreSqlDialect : Dialect
     };
 
     /// <summary>
-    /// Without the lock, concurrent sessions collide in the catalog despite <c>IF NOT EXISTS</c>. The schema is looked
-    /// up first, because <c>CREATE SCHEMA IF NOT EXISTS</c> needs a permission even if it exists.
+    /// The schema is looked up first, because <c>CREATE SCHEMA IF NOT EXISTS</c> needs a permission even if it exists.
     /// </summary>
-    private static string CreateTable(TableName table, string lockName, string columns) =>
-        $"DO $$ BEGIN PERFORM pg_advisory_xact_lock(hashtextextended('AspireElection {lockName}', 0)); " +
+    private static string CreateTable(TableName table, string creationLock, string columns) =>
+        $"DO $$ BEGIN PERFORM {creationLock}; " +
         (table.Schema is { } schema
             ? $"IF to_regnamespace('\"{schema}\"') IS NULL THEN CREATE SCHEMA \"{schema}\"; END IF; "
             : PostgresScripts.CreateCurrentSchema) +

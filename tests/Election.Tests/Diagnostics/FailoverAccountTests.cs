@@ -106,9 +106,9 @@ public sealed class FailoverAccountTests
     public void A_failover_test_of_the_successor_is_no_store_outage_and_hides_none(bool hasRealOutage, string ending) =>
         Run(async (cluster, old, next) =>
         {
-            using var drill = new Drill(Poll.Clock);
-            await cluster.StartAsync(_ => { }, store: new DrilledStore(next.Store, drill));
-            drill.Cut(TimeSpan.FromSeconds(15));
+            using var faults = new InjectedFaults(Poll.Clock);
+            await cluster.StartAsync(_ => { }, store: new FaultInjectingStore(next.Store, faults));
+            faults.Cut(TimeSpan.FromSeconds(15));
             next.Store.Failure = hasRealOutage ? _down : null;
             await cluster.DelayAsync(22);
             next.Store.Failure = null;

@@ -30,6 +30,18 @@ public abstract class MySqlProtocolRetryTests(MySqlProtocolServer server, Server
     }
 
     [Fact]
+    public async Task EnsureCreated_as_a_migration_step_creates_the_tables_beside_the_election()
+    {
+        await using var host = new ShopHost(
+            options => options.UseMySql($"{server.ConnectionString};Database={_database}", version),
+            election => election.AddMigrations<ShopContext>((db, token) => db.Database.EnsureCreatedAsync(token)));
+
+        await host.MigrateAsync();
+
+        Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
+    [Fact]
     public async Task Run_again_permits_one_more_attempt_also_if_the_previous_build_receives_it()
     {
         await using var old = Create(change: null);

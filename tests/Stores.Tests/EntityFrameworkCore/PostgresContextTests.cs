@@ -109,14 +109,42 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task EnsureCreated_fills_an_empty_database_only_before_the_host_starts(bool isBeforeStart)
+    public async Task EnsureCreated_fills_a_database_once_whether_or_not_the_election_has_tables_there(bool hasTables)
     {
         await postgres.QueryAsync($"CREATE DATABASE {_database}");
         await using var host = new ShopHost(database: options => options.UseNpgsql(ConnectionString));
-        _ = host.Node;
-        if (!isBeforeStart)
+        if (hasTables)
             await host.LeadAsync();
-        Assert.Equal(isBeforeStart, await host.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
+
+        Assert.True(await host.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
+        Assert.False(await host.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task EnsureCreated_as_a_migration_step_creates_the_tables(bool usesPostgresStore)
+    {
+        await using var host = new ShopHost(options => options.UseNpgsql(ConnectionString), election =>
+        {
+            if (usesPostgresStore)
+                election.UsePostgres(options => options.ConnectionString = ConnectionString);
+            election.AddMigrations<ShopContext>((db, token) => db.Database.EnsureCreatedAsync(token));
+        });
+
+        await host.MigrateAsync();
+
+        Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
+    [Fact]
+    public async Task EnsureCreated_still_leaves_a_database_alone_that_has_a_table_with_a_similar_name()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await postgres.QueryAsync("CREATE TABLE election_results (votes int)", _database);
+        await using var host = new ShopHost(database: options => options.UseNpgsql(ConnectionString));
+
+        Assert.False(await host.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
     }
 
     [Fact]

@@ -26,7 +26,7 @@ internal static class RedisMutants
                 "a crash between SETNX and EXPIRE leaves the election without a leader until the key is deleted",
                 new Edit(AcquireScript, "'NX', 'PX', lease_ms)", "'NX')"),
                 // Otherwise, the next waiter would set the expiry.
-                new Edit(AcquireScript, "if current and redis.call('PTTL', lease_key) < 0", "if false")),
+                new Edit(AcquireScript, "if ttl < 0", "if false")),
             ConformanceTest("A_leader_that_stops_renewing_keeps_the_lease_until_it_expires_and_then_loses_it")),
     ];
 
@@ -115,7 +115,7 @@ internal static class RedisMutants
             new(
                 "a renewal does not update the copy of the lease",
                 "an evicted lease is restored with the expiry of its grant",
-                new Edit(RenewScript, "redis.call('HSET', term_key, 'copy', copy)", "")),
+                new Edit(RenewScript, "redis.call('HSET', term_key, 'copy', copy, 'lease', lease_ms)", "")),
             EvictionTest("An_evicted_lease_lasts_until_its_last_renewal_expires")),
         new(
             new(

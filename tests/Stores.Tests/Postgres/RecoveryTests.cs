@@ -125,6 +125,37 @@ public sealed class RecoveryTests : RecoveryFacts
         Assert.True(sameDuration.Term.Token > first.Term.Token);
     }
 
+    [Fact]
+    public async Task On_Aurora_a_term_that_follows_a_handover_survives_a_crash()
+    {
+        await Server.QueryAsync("CREATE FUNCTION aurora_version() RETURNS text RETURN '16.4.0'");
+        await LeadAsync(LeaseDuration, released: true);
+        await FreezeWalWriterAsync();
+        var (_, term) = await LeadAsync(LeaseDuration, released: false, durable: false);
+
+        Server.Kill();
+        await Server.RestartAsync(keepData: true);
+
+        Assert.Equal(term.Token, await Server.QueryAsync("SELECT token FROM election_terms"));
+    }
+
+    [Fact]
+    public async Task A_marker_that_has_survived_a_crash_does_not_vouch_for_a_release()
+    {
+        Assert.SkipWhen(
+            await Server.QueryAsync("SELECT current_setting('server_version_num')::int < 150000") is true,
+            "Needs PostgreSQL 15.");
+        var (_, before) = await LeadAsync(LeaseDuration, released: true);
+        var marker = await Server.QueryAsync("SELECT format('(true, %L, %L)', mark, made) FROM election_marker");
+
+        Server.Kill();
+        await Server.RestartAsync(keepData: true);
+        var faultAt = Clock.GetTimestamp();
+        await Server.QueryAsync($"INSERT INTO election_marker VALUES {marker} ON CONFLICT DO NOTHING");
+
+        await AssertNextTermAsync(Server.ConnectionString, before, faultAt, LeaseDuration, immediately: false);
+    }
+
     /// <summary>
     /// Stops the WAL writer process, which flushes asynchronous commits, so that a crash loses all of them.
     /// </summary>

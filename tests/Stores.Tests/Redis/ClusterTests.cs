@@ -49,6 +49,22 @@ public sealed class ClusterTests : IAsyncLifetime
             await server.DisposeAsync();
     }
 
+    [Fact]
+    public async Task Ledger_reads_reach_the_server_of_any_hash_slot_under_a_key_prefix()
+    {
+        using var connection = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
+        await using var store = new RedisStore(connection, BootClock.Instance) { KeyPrefix = "app:" };
+        for (var i = 0; i < Elections; i++)
+        {
+            var term = new Term($"ledger-{i}", new("node-1", "1"), 1);
+            await store.WriteAsync(term, "a/1", $"{i}", default);
+            await store.WriteAsync(term, "b/1", "other", default);
+
+            Assert.Equal([new("a/1", $"{i}")], await store.ReadAsync(term.Election, "a/", default));
+            Assert.Equal($"{i}", await store.ReadValueAsync(term.Election, "a/1", default));
+        }
+    }
+
     [Fact, AlsoTimed]
     public async Task A_release_notifies_the_waiter_in_any_hash_slot_and_also_publishes_on_the_untagged_channel()
     {

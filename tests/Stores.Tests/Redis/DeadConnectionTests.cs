@@ -35,7 +35,7 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
     /// With its default timeout, the Redis client replaces each of its two dead connections after 20 s.
     /// </summary>
     [Fact, Suite(TestSuite.Timing)]
-    public async Task A_node_with_dead_connections_leads_again_long_before_the_default_client_timeout_would_allow()
+    public async Task A_leader_with_dead_connections_keeps_its_term_and_writes_before_the_default_client_timeout()
     {
         var proxy = DisposeAfterTest(new TcpProxy(Server.Port));
         var store = await StoreAsync($"127.0.0.1:{proxy.Port},password={Server.Password}");
@@ -46,10 +46,13 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
 
         proxy.LeaveNodeHalfOpen();
 
-        await Until(() => first.EndedBecause is not null, "the leader steps down");
-        await candidate.UntilLeadingAsync().WaitAsync(WaitTimeout * 3);
+        await Wait.UntilAsync(TryWriteAsync, "the client has reconnected", within: WaitTimeout * 3);
+        Assert.Null(first.EndedBecause);
         var elapsed = Clock.GetElapsedTime(started);
-        TestContext.Current.TestOutputHelper?.WriteLine($"Led again after {elapsed.TotalSeconds:0.0} s");
+        TestContext.Current.TestOutputHelper?.WriteLine($"Wrote again after {elapsed.TotalSeconds:0.0} s");
         Assert.InRange(elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(15));
+
+        async Task<bool> TryWriteAsync() =>
+            await Record.ExceptionAsync(() => store.WriteAsync(first.Term, "key", "value", default).AsTask()) is null;
     }
 }

@@ -3,17 +3,17 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>Typical defects of leader election libraries. A checker or a test must detect each one.</summary>
 internal static class CoreMutants
 {
-    private const string CandidateLoop = "Core/Candidates/Leading/CandidateLoop.cs";
+    private const string CandidateLoop = "Core/Candidates/Lifetime/CandidateLoop.cs";
     private const string LeaderLoop = "Core/Candidates/Leading/LeaderLoop.cs";
     private const string LeaseRenewer = "Core/Candidates/Leading/LeaseRenewer.cs";
     private const string BackupRenewer = "Core/Candidates/Leading/BackupRenewer.cs";
-    private const string Campaign = "Core/Candidates/Leading/Campaign.cs";
+    private const string Campaign = "Core/Candidates/Campaigning/Campaign.cs";
     private const string TrustWindow = "Core/Candidates/Leading/TrustWindow.cs";
     private const string YieldPolicy = "Core/Candidates/Leading/YieldPolicy.cs";
     private const string Leadership = "Core/Candidates/Leadership.cs";
     private const string LeaseObserver = "Core/Candidates/Following/LeaseObserver.cs";
-    private const string JobRules = "Core/Execution/Jobs/Rules/JobRules.Planning.cs";
-    private const string RecordDraft = "Core/JobModel/Records/RecordDraft.cs";
+    private const string JobRules = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Planning.cs";
+    private const string RecordDraft = "Core/Jobs/Model/Records/RecordDraft.cs";
 
     /// <summary>Defects whose effect is within the checkers' bounds, each with the test that detects it.</summary>
     public static IReadOnlyList<TestedMutant> Tested { get; } =
@@ -30,7 +30,7 @@ internal static class CoreMutants
         // The trust window and renewals.
         new("no safety margin", "with clock drift, the lease expires in the store before the trust window ends",
             new Edit(
-                "Core/Candidates/Leading/ElectionDurations.cs", "=> LeaseDuration - Margin;", "=> LeaseDuration;")),
+                "Core/Candidates/Context/ElectionDurations.cs", "=> LeaseDuration - Margin;", "=> LeaseDuration;")),
         new(
             "trust window anchored at the renewal response",
             "a slow renewal extends the window too far; Consul's client and many Redis clients count from the response",
@@ -171,7 +171,7 @@ internal static class CoreMutants
                 "candidacy.SawToken(held.Leader!.Term);"),
             new Edit(Campaign, "candidacy.Remember([.. observedTerms, .. earlierTerms]);", string.Empty)),
         new("backoff without a maximum delay", "after a long outage, no node reconnects for minutes",
-            new Edit("Core/Candidates/Leading/Backoff.cs", "if (delay > max)", "if (delay > max * 1000)")),
+            new Edit("Core/Candidates/Context/Backoff.cs", "if (delay > max)", "if (delay > max * 1000)")),
         new("equal priority preempts", "two candidates with the same priority keep preempting each other",
             new Edit(YieldPolicy, "m.Priority > priority", "m.Priority >= priority")),
         new("no preemption", "a higher-priority candidate waits until the leader fails",
@@ -182,7 +182,7 @@ internal static class CoreMutants
             new Edit(LeaseObserver, "await _pause.NextAsync();", "return;")),
         new("fencing token from a wiped counter", "the counter restarts at 1, so stale writers pass the fence",
             new Edit(
-                "Core/Stores/FencingToken.cs",
+                "Core/Stores/Contracts/Leases/FencingToken.cs",
                 "Math.Max(Math.Max(stored, seen) + 1, microseconds > MaxClockMicroseconds ? 0 : microseconds);",
                 "stored + 1;")),
 

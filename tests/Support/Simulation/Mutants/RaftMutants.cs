@@ -13,8 +13,8 @@ internal static class RaftMutants
     private const string Replication = Folder + "RaftState.Replication.cs";
     private const string Transfer = Folder + "RaftState.Transfer.cs";
     private const string Releases = Folder + "RaftState.Releases.cs";
-    private const string Promise = Folder + "LeasePromise.cs";
-    private const string Log = Folder + "RaftLog.cs";
+    private const string Promise = Folder + "Voting/LeasePromise.cs";
+    private const string Log = Folder + "Persistence/RaftLog.cs";
 
     /// <summary>
     /// The mutants that random histories rarely detect, by name, each with a scenario test that detects it directly.
@@ -95,7 +95,7 @@ internal static class RaftMutants
             new Edit(State, "Math.Max(restored.HardState?.Term ?? 0, _log.LastTerm)", "_log.LastTerm")),
         new("half of the votes count as a majority", "section 5.2, with an even number of voters",
             new Edit(
-                Folder + "Campaign.cs",
+                Folder + "Voting/Campaign.cs",
                 "_granted.Count > eligible.Count / 2",
                 "_granted.Count >= (eligible.Count + 1) / 2")),
         new("votes from an earlier term count", "section 5.2: only votes for the current term count",
@@ -157,7 +157,7 @@ internal static class RaftMutants
                 "var until = now + leaseDuration;",
                 "leaseDuration = TimeSpan.FromMilliseconds(600); var until = now + leaseDuration;")),
         new("a confirmation counts for any round", "a late response to an old round confirms the latest round",
-            new Edit(Folder + "Rounds.cs", "_open.Find(r => r.Number == number)", "_open.LastOrDefault()")),
+            new Edit(Folder + "Leading/Rounds.cs", "_open.Find(r => r.Number == number)", "_open.LastOrDefault()")),
         new("trust window anchored at the confirmation", "a slow majority extends the lease",
             new Edit(
                 Leading,

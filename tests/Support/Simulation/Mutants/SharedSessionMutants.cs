@@ -26,7 +26,10 @@ internal static class SharedSessionMutants
         new(
             "a grant from a wiped server is accepted while the previous term is live",
             "a candidate that has observed a live term acquires the lease anyway",
-            new Edit("Core/Stores/Candidacy.cs", "? (oldest.Leader!.Term, oldest.EndsAt)", "? (0, oldest.EndsAt)")),
+            new Edit(
+                "Core/Stores/Contracts/Leases/Candidacy.cs",
+                "? (oldest.Leader!.Term, oldest.EndsAt)",
+                "? (0, oldest.EndsAt)")),
         new(
             "no wait after a session has ended or the server has restarted",
             "the locks are gone, but the previous leaders' trust windows are still open",

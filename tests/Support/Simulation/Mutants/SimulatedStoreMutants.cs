@@ -72,6 +72,6 @@ internal static class SimulatedStoreMutants
         new(
             "a new term starts without rereading the previous one",
             "the previous term may have been renewed in the meantime",
-            new Edit("Core/Stores/File/TermFiles.cs", "if (!unchanged ||", "if (")),
+            new Edit("Core/Stores/Files/TermFiles.cs", "if (!unchanged ||", "if (")),
     ];
 }

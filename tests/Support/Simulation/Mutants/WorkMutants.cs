@@ -3,19 +3,19 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>Defects of jobs, services and commands, each with the test that must detect it.</summary>
 internal static class WorkMutants
 {
-    private const string Rules = "Core/Execution/Jobs/Rules/JobRules.cs";
-    private const string Events = "Core/Execution/Jobs/Rules/JobRules.Events.cs";
-    private const string Closing = "Core/Execution/Jobs/Rules/JobRules.Closing.cs";
-    private const string Planning = "Core/Execution/Jobs/Rules/JobRules.Planning.cs";
-    private const string Requests = "Core/Execution/Jobs/Rules/JobRules.Commands.cs";
-    private const string Failures = "Core/Execution/Jobs/Rules/FailureState.cs";
-    private const string Converter = "Core/Execution/Jobs/Rules/PlanConverter.cs";
-    private const string Retry = "Core/JobModel/Schedules/BackoffState.cs";
-    private const string Known = "Core/JobModel/Commands/KnownCommands.cs";
-    private const string Commands = "Core/JobModel/Commands/Commands.cs";
-    private const string Pause = "Core/JobModel/Commands/PauseCommand.cs";
-    private const string Instance = "Core/Execution/Services/ServiceInstance.cs";
-    private const string Runner = "Core/Execution/WorkRunner.cs";
+    private const string Rules = "Core/Jobs/Execution/Scheduling/Rules/JobRules.cs";
+    private const string Events = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Events.cs";
+    private const string Closing = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Closing.cs";
+    private const string Planning = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Planning.cs";
+    private const string Requests = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Commands.cs";
+    private const string Failures = "Core/Jobs/Execution/Scheduling/Rules/FailureState.cs";
+    private const string Converter = "Core/Jobs/Execution/Scheduling/Rules/PlanConverter.cs";
+    private const string Retry = "Core/Jobs/Model/Schedules/BackoffState.cs";
+    private const string Known = "Core/Jobs/Model/Commands/KnownCommands.cs";
+    private const string Commands = "Core/Jobs/Model/Commands/Commands.cs";
+    private const string Pause = "Core/Jobs/Model/Commands/PauseCommand.cs";
+    private const string Instance = "Core/Jobs/Execution/Services/ServiceInstance.cs";
+    private const string Runner = "Core/Jobs/Execution/WorkRunner.cs";
 
     public static IReadOnlyList<TestedMutant> All { get; } =
     [
@@ -51,7 +51,7 @@ internal static class WorkMutants
         InSearch("a resume skips what was due before the pause", "a short pause leaves waiting tenants unbilled",
             new Edit(Rules, "hasPassed || suspension.HasEndedByEnabling", "hasPassed || suspension.Until is not null")),
         InSearch("the plan does not carry a change of the list", "a crash during a save loses a failed night",
-            new Edit("Core/JobModel/Records/RecordDraft.cs", "= FindUnacknowledgedChanges() }", "= null }")),
+            new Edit("Core/Jobs/Model/Records/RecordDraft.cs", "= FindUnacknowledgedChanges() }", "= null }")),
         InSearch("a failed retry stays in the queue", "a retry is attempted without end",
             new Edit(Events, "outcome == RunOutcome.Stopped && repeatsInterruption", "repeatsInterruption")),
         InSearch("another version forgets a cancel", "a canceled version starts after a handover to the old build",
@@ -68,12 +68,14 @@ internal static class WorkMutants
             new Edit(Requests, "commands.Request > requests.Known", "commands.Request != requests.Known"),
             new Edit(Known, "_isRequestLost ? null : _request;", "_request;")),
         InHistories("a canceled run that returns is done", "a deployment leaves a job half finished",
-            new Edit("Core/Execution/Jobs/JobAttempt.cs", "MayBeUnfinished ? null : outcome", "outcome")),
+            new Edit("Core/Jobs/Execution/Scheduling/JobAttempt.cs", "MayBeUnfinished ? null : outcome", "outcome")),
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "AllKeys => key is not null,", "{ Length: > 0 } => key is not null,")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
             new Edit(
-                "Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
+                "Core/Coordination/Commands/JobDirectory.cs",
+                "if (own is null ||",
+                "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
                 new Edit(Pause, "isNewer = other.Order > known.Order;", "isNewer = true;")),
@@ -82,7 +84,7 @@ internal static class WorkMutants
         InHistories("a pause does not hold the schedule", "a paused job keeps running",
             new Edit(Events, "due = plan.Control.IsSuspended ?", "due = plan.Control.IsDisabled ?")),
         InHistories("commands are read too seldom", "a pause takes longer than a retry period",
-            new Edit("Core/JobModel/Commands/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
+            new Edit("Core/Jobs/Model/Commands/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
         InHistories("a lost lease cancels a service from the pool", "two instances work while the pool is blocked",
             new Edit(
                 Instance,
@@ -90,7 +92,7 @@ internal static class WorkMutants
                 "term.Leadership.Ended.UnsafeRegister(_ => Threads.Start(_start.CancelAsync), null)")),
         InHistories("writes of one term overtake each other", "a checkpoint moves backward",
             new Edit(
-                "Core/JobModel/PartitionContext.cs",
+                "Core/Jobs/Model/PartitionContext.cs",
                 "await Ledger.WriteAsync(Term, CheckpointPrefix",
                 "if (value[^1] % 2 == 0) await Ledger.ReadAsync(Term.Election, name, cancellationToken); " +
                 "await Ledger.WriteAsync(Term, CheckpointPrefix")),
@@ -119,7 +121,7 @@ internal static class WorkMutants
             "A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure"),
         new(
             new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
-                new Edit("Core/Execution/Services/SupervisedService.cs", "Error = error;", "Error = null;")),
+                new Edit("Core/Jobs/Execution/Services/SupervisedService.cs", "Error = error;", "Error = null;")),
             TestClass.ServiceRestartTests,
             "The_leader_is_degraded_while_a_service_cannot_start"),
     ];

@@ -12,4 +12,11 @@ internal static class PostgresScripts
         "CASE WHEN s LIKE '\"%' THEN btrim(s, '\"') ELSE lower(s) END) " +
         "FROM regexp_split_to_table(current_setting('search_path'), ' *, *') s " +
         "WHERE btrim(s, '\"') NOT IN ('$user', '') LIMIT 1), ''); END IF; ";
+
+    /// <summary>
+    /// Returns the expression that serializes the creation of one kind of table. <c>IF NOT EXISTS</c> is not enough:
+    /// concurrent sessions collide in the catalog (23505). Nodes of all releases must use the same text.
+    /// </summary>
+    public static string CreationLock(string kind) =>
+        $"pg_advisory_xact_lock(hashtextextended('AspireElection {kind}', 0))";
 }
