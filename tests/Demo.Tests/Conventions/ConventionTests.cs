@@ -12,7 +12,7 @@ public sealed partial class ConventionTests
     [
         .. Directory.GetDirectories(Path.Combine(Election, "Core", "Stores"))
             .Select(d => $"Core/Stores/{Path.GetFileName(d)}")
-            .Where(folder => folder != "Core/Stores/Shared"),
+            .Where(folder => folder is not ("Core/Stores/Contracts" or "Core/Stores/Shared")),
         "Redis",
         "Postgres",
         "Etcd",
@@ -135,6 +135,6 @@ public sealed partial class ConventionTests
     [GeneratedRegex(@"\b(LeaderLoop|MemberHeartbeat|LeaseObserver|StoreHealth|ElectionOptions|new Candidate)\b")]
     private static partial Regex CoreTypes();
 
-    [GeneratedRegex(@"ConfigureAwait(?!.*ContinueOnCapturedContext)|Task\.Run\b|\.ReadAllAsync\(c")]
+    [GeneratedRegex(@"ConfigureAwait(?!.*ContinueOnCapturedContext)|Task\.Run\b|\.ReadAllAsync\(c\w*\)")]
     private static partial Regex ContextEscapes();
 }

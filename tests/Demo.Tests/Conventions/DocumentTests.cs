@@ -75,10 +75,9 @@ public sealed partial class DocumentTests
     {
         var settings = Manual.Read("docs/reference/demo.md");
         var page = Section(settings, "The election page");
-        var helpLines = Setting().Matches(DashboardSettings.Help).ToList();
-        Assert.True(helpLines.Count > 10, DashboardSettings.Help);
         Assert.All(
-            helpLines.SelectMany(m => new[] { m.Groups[1].Value, m.Groups[2].Value }).Where(name => name.Length > 0),
+            DashboardSettings.CommandLine.Settings.SelectMany(each => new[] { each.Flag, each.Variable })
+                .OfType<string>(),
             name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
     }
 
@@ -128,8 +127,4 @@ public sealed partial class DocumentTests
 
     [GeneratedRegex(@"[^\w\- ]")]
     private static partial Regex NonAnchorCharacter();
-
-    // Matches a line of the help text, and captures the optional flag and the environment variable.
-    [GeneratedRegex(@"^  (--\S+)? +([A-Z]\w+) ", RegexOptions.Multiline)]
-    private static partial Regex Setting();
 }

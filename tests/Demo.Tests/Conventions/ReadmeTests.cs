@@ -32,9 +32,6 @@ public sealed class ReadmeTests
 
     /// <summary>Declares what the fragments of the README and the cache guide take for granted.</summary>
     private const string FragmentContext = """
-        global using System.Net;
-        global using System.Text.Json;
-        global using System.Text.Json.Serialization;
         global using AspireElection.Caching;
         global using AspireElection.Hosting;
         global using Microsoft.EntityFrameworkCore;
@@ -43,7 +40,6 @@ public sealed class ReadmeTests
         static class Given
         {
             public static WebApplicationBuilder builder;
-            public static ElectionBuilder election;
             public static ShopContext shop;
             public static WarmCache<Catalog> catalog;
             public static WarmCache<Rates> rates;
@@ -55,6 +51,8 @@ public sealed class ReadmeTests
         }
 
         sealed record Catalog;
+
+        abstract class QueueReader : BackgroundService;
 
         sealed record Currency(string Code, decimal Price);
 

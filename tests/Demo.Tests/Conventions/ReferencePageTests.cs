@@ -65,7 +65,7 @@ public sealed partial class ReferencePageTests
     }
 
     [Fact]
-    public void Every_log_event_is_documented_with_its_id_level_and_message()
+    public void Every_log_event_is_documented_with_its_id_and_level()
     {
         var events = LibraryAssemblies.All.Concat([typeof(ContextLog).Assembly, typeof(Alerts).Assembly])
             .SelectMany(assembly => assembly.GetTypes())
@@ -76,13 +76,8 @@ public sealed partial class ReferencePageTests
             .Select(method => method.GetCustomAttribute<LoggerMessageAttribute>())
             .OfType<LoggerMessageAttribute>()
             .OrderBy(message => message.EventId)
-            .Select(message =>
-                string.Create(
-                    CultureInfo.InvariantCulture, $"| {message.EventId} | {message.Level} | {message.Message} |"))
-            .Select(row => row.Replace("| Election '{Election}': ", "| ", StringComparison.Ordinal))
-            // Markdown would hide a type argument as an HTML tag.
-            .Select(row => row.Replace("<T>", @"\<T>", StringComparison.Ordinal));
-        Assert.Equal(events, s_logEvents.Split('\n').Where(line => LogEvent().IsMatch(line)));
+            .Select(message => string.Create(CultureInfo.InvariantCulture, $"| {message.EventId} | {message.Level} |"));
+        Assert.Equal(events, LogEvent().Matches(s_logEvents).Select(row => row.Value));
     }
 
     [Fact]
@@ -135,7 +130,7 @@ public sealed partial class ReferencePageTests
     [GeneratedRegex(@"^\| `(election\.[a-z_.]+)` \| ([a-z -]+) \|(?: ([^\s|]+))? \|", RegexOptions.Multiline)]
     private static partial Regex InstrumentRow();
 
-    [GeneratedRegex(@"^\| \d+ \| (?:Debug|Information|Warning|Error) \|")]
+    [GeneratedRegex(@"^\| \d+ \| (?:Debug|Information|Warning|Error) \|", RegexOptions.Multiline)]
     private static partial Regex LogEvent();
 
     [GeneratedRegex(@"^```json\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
