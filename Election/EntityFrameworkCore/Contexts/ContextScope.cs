@@ -1,5 +1,7 @@
+using System.Data.Common;
 using AspireElection.Timing;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
@@ -21,6 +23,7 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
     public DbContext Context => _resolved ?? _created!;
 
     /// <exception cref="InvalidOperationException">Neither the context nor a factory for it is registered.</exception>
+    /// <inheritdoc cref="Providers.GetConnection" path="/exception"/>
     public static ContextScope Create<TContext>(IServiceProvider services, string election)
         where TContext : DbContext
     {
@@ -37,11 +40,16 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
                         "AddDbContext, AddDbContextPool or AddDbContextFactory.");
             }
 
+            // Npgsql parses the connection string when it builds a data source, at the first use of any service.
+            _ = result.Context.GetInfrastructure();
             return result;
         }
-        catch
+        catch (Exception exception)
         {
             result.Dispose();
+            if (IsFromConnectionStringParser(exception))
+                throw Providers.ConcealParseError(exception);
+
             throw;
         }
     }
@@ -50,7 +58,7 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
     /// <inheritdoc cref="Providers.GetConnection" path="/exception"/>
     public bool HasSharedConnection()
     {
-        if (!Providers.IsRelational(Context.Database))
+        if (!Context.Database.IsRelational())
             return false;
 
         using var another = _createAnother();
@@ -72,4 +80,8 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
                 await _created.DisposeAsync();
         }
     }
+
+    /// <summary>The application's <c>OnModelCreating</c> runs in the same call, and can throw the same types.</summary>
+    private static bool IsFromConnectionStringParser(Exception exception) =>
+        exception.StackTrace?.Contains(nameof(DbConnectionStringBuilder), StringComparison.Ordinal) == true;
 }

@@ -2,7 +2,6 @@ using System.Data.Common;
 using AspireElection.Stores.Sql;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
 
@@ -22,10 +21,6 @@ internal static class Providers
     public static bool IsMySql(DatabaseFacade database) =>
         database.ProviderName?.Contains("MySql", StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <summary>Unlike EF Core's <c>IsRelational</c>, this does not build the model.</summary>
-    public static bool IsRelational(DatabaseFacade database) =>
-        database.GetInfrastructure().GetService<IRelationalConnection>() is not null;
-
     /// <inheritdoc cref="GetConnection" path="/exception"/>
     public static bool HasDoubtfulAddress(DatabaseFacade database)
     {
@@ -36,7 +31,7 @@ internal static class Providers
         return isKnownServer && SqlTarget.HasDoubtfulAddress(new() { ConnectionString = connection.ConnectionString });
     }
 
-    /// <summary>Unlike <c>GetDbConnection</c>, this creates neither the model nor most of the services.</summary>
+    /// <summary>Unlike <c>GetDbConnection</c>, this does not create the services for commands.</summary>
     /// <exception cref="UnusableConnectionException">The connection string is invalid.</exception>
     public static DbConnection GetConnection(DatabaseFacade database)
     {
@@ -46,10 +41,12 @@ internal static class Providers
         }
         catch (Exception exception) when (DoubtfulAddress.IsParseError(exception))
         {
-            // The driver's message quotes the offending text, which may be part of a password.
-            throw new UnusableConnectionException(
-                $"The driver rejected the context's connection string ({exception.GetType().Name}). Check that it " +
-                "has the form keyword=value;… and that the keywords are this driver's.");
+            throw ConcealParseError(exception);
         }
     }
+
+    /// <summary>The driver's message quotes the offending text, which may be part of a password.</summary>
+    public static UnusableConnectionException ConcealParseError(Exception exception) => new(
+        $"The driver rejected the context's connection string ({exception.GetType().Name}). Check that it " +
+        "has the form keyword=value;… and that the keywords are this driver's.");
 }

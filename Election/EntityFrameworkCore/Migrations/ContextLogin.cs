@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Migrations;
 
-/// <summary>Logs in with a context's connection, while another thread can build its model.</summary>
+/// <summary>Logs in with a context's connection, while another thread creates the elections.</summary>
 internal static class ContextLogin
 {
     public static DatabaseLogin Of<TContext>(string election)
@@ -19,7 +19,7 @@ internal static class ContextLogin
         {
             var database = scope.Context.Database;
             // Opening a SQLite connection would create its file, which EF Core then takes for an existing database.
-            var hasServer = Providers.IsRelational(database) && !Providers.IsSqlite(database);
+            var hasServer = database.IsRelational() && !Providers.IsSqlite(database);
             if (hasServer && !scope.HasSharedConnection())
                 connection = scope.Context.GetService<IRelationalConnection>();
 

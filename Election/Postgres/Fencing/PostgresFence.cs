@@ -20,7 +20,7 @@ internal sealed class PostgresFence(
             OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
         """;
 
-    private const string Table = "election_fence";
+    public const string Table = "election_fence";
 
     private const string Create = $"CREATE TABLE IF NOT EXISTS {Table} ({PostgresFenceTable.Columns})";
 

@@ -1,5 +1,7 @@
+using AspireElection.Fencing;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -64,6 +66,7 @@ public static class SqlMigrationsExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var options = new SqlMigrationOptions();
         configure(options);
+        EnsureCreatedFilter.Hide(AppliedMigrations.Table, PostgresFence.Table);
         var name = election.Election;
         election.Services.AddKeyedSingleton(name, new DatabaseLogin(services => PrepareLogin(services, name)));
         return election.AddMigrationStep(services => new SqlMigrationStep(

@@ -188,6 +188,16 @@ public sealed class UseDbContextTests : IDisposable
         Assert.Contains("the host has no ShopContext", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_error_in_the_model_is_not_blamed_on_the_connection_string()
+    {
+        await using var host = new ShopHost(election =>
+            election.UseDbContext<InvalidModel>().Services.AddDbContext<InvalidModel>(
+                options => UseFile(ShopHost.AllowManyProviders(options))));
+        var error = await Assert.ThrowsAsync<ArgumentException>(host.StartAsync);
+        Assert.Equal("The key is missing.", error.Message);
+    }
+
     private void UseFile(DbContextOptionsBuilder options) => options.UseSqlite(ConnectionString);
 
     private async Task<object?> QueryAsync(string sql)
@@ -195,6 +205,12 @@ public sealed class UseDbContextTests : IDisposable
         await using var source = SqliteFactory.Instance.CreateDataSource(ConnectionString);
         await using var command = source.CreateCommand(sql);
         return await command.ExecuteScalarAsync();
+    }
+
+    private sealed class InvalidModel(DbContextOptions<InvalidModel> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            throw new ArgumentException("The key is missing.");
     }
 
     private sealed class SelfConfigured(string connectionString) : DbContext

@@ -1,6 +1,8 @@
 using System.Data;
 using System.Data.Common;
 using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -135,6 +137,43 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
         await host.MigrateAsync();
 
         Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
+    [Fact]
+    public async Task EnsureCreated_creates_the_tables_after_SQL_files_that_have_created_none()
+    {
+        await using var host = new ShopHost(options => options.UseNpgsql(ConnectionString), election =>
+        {
+            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+            election.AddSqlMigrations(_ => [new SqlMigration("001_schema.sql", "CREATE SCHEMA reports")])
+                .AddMigrations<ShopContext>((db, token) => db.Database.EnsureCreatedAsync(token));
+        });
+
+        await host.MigrateAsync();
+
+        Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
+    [Theory]
+    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", true)]
+    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", false)]
+    [InlineData("Host=localhost;Password=a;hunter2=b", true)]
+    [InlineData("Host=localhost;Password=a;hunter2=b", false)]
+    public async Task A_context_that_builds_its_data_source_from_an_invalid_string_fails_the_start_without_a_secret(
+        string invalid, bool electsOnContext)
+    {
+        await using var host = new ShopHost(
+            options => options.UseNpgsql(invalid, npgsql => npgsql.MapEnum<DayOfWeek>()),
+            election =>
+            {
+                if (!electsOnContext)
+                    election.UseStore(new InProcessStore()).AddMigrations<ShopContext>();
+            });
+
+        var error = await Assert.ThrowsAnyAsync<Exception>(host.StartAsync);
+
+        Assert.DoesNotContain("hunter2", error + host.Log, StringComparison.Ordinal);
+        Assert.Contains("The driver rejected the context's connection string", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
