@@ -7,7 +7,8 @@ local all = redis.call('HGETALL', members)
 local removed = 0
 for i = 1, #all, 2 do
   local last_heartbeat = tonumber(string.match(all[i + 1], '^%d+\n(%d+)') or '0')
-  if now - last_heartbeat > timeout then
+  -- After the clock was set back, a dead member's heartbeat is in the future. A live member registers again.
+  if math.abs(now - last_heartbeat) > timeout then
     redis.call('HDEL', members, all[i])
     redis.call('ZREM', ranks, all[i])
     redis.call('ZREM', queue_key, all[i])

@@ -48,6 +48,28 @@ public sealed class ClockSetBackTests(RedisServer server) : RedisTests(server)
         Assert.InRange((await Admin.KeyTimeToLiveAsync(Key("seat")))!.Value.TotalMinutes, 9, 10);
     }
 
+    [Fact]
+    public async Task A_dead_member_is_removed_although_its_last_heartbeat_is_in_the_future()
+    {
+        var store = await StoreAsync();
+        await HeartbeatAsync("dead");
+        await Admin.ScriptEvaluateAsync(
+            """
+            local member = redis.call('HGETALL', KEYS[1])
+            local joined, heartbeat, rest = string.match(member[2], '^(%d+\n)(%d+)(.*)$')
+            redis.call('HSET', KEYS[1], member[1], joined .. string.format('%.0f', heartbeat + 3600000) .. rest)
+            """,
+            [Key("members")]);
+        await HeartbeatAsync("live");
+
+        await store.RemoveStaleAsync(Election, TimeSpan.FromMinutes(5), TestCancellation);
+
+        Assert.Equal("live", Assert.Single(await store.ListAsync(Election, TestCancellation)).Id.NodeId);
+
+        async Task HeartbeatAsync(string node) => await store.HeartbeatAsync(
+            new Member(Election, new CandidateId(node, "first"), Role.Follower, 0, null, 0), TestCancellation);
+    }
+
     private async Task SetClockBackAsync() => await Admin.ScriptEvaluateAsync(
         """
         redis.call('PEXPIRE', KEYS[1], redis.call('PTTL', KEYS[1]) + 3600000)
