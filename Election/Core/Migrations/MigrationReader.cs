@@ -51,14 +51,18 @@ internal sealed class MigrationReader(
             catch (Exception exception)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                log?.Report(
-                    "the store is unavailable: " +
-                    $"{(exception is StoreUnavailableException ? exception.Message : exception.GetType().Name)}");
+                log?.Report($"the store is unavailable: {Describe(exception)}");
             }
 
             await Task.Delay(backoff.Next(), context.Clock, cancellationToken);
         }
     }
+
+    /// <summary>The message of another exception may quote the connection string.</summary>
+    private string Describe(Exception exception) => exception is StoreUnavailableException
+        ? exception.Message
+        : $"reading from the {context.Store.Kind} store failed with {exception.GetType().Name}; " +
+            "check its address and that it is running";
 
     private async Task<MigrationRecord> ReadOrCreateAsync(bool holdsLease, CancellationToken cancellationToken)
     {
