@@ -19,6 +19,7 @@ internal sealed class RedisQueueEntry(
     private volatile bool _reconnected;
     private LeaderWatch? _leaderWatch;
     private bool _wasLate;
+    private bool _hasSubscribed;
 
     /// <summary>
     /// Resumes the waiter inline, so the thread that learns that the lease is reserved for it also sends the acquire
@@ -38,15 +39,15 @@ internal sealed class RedisQueueEntry(
 
         _leaderWatch?.Start();
         // Subscribe before joining the queue, because a waiter without a subscription is considered dead.
-        await calls.SubscribeAsync(StateChannel, OnStateMessage, _timeout, cancellationToken);
-        await calls.SubscribeAsync(ReservationChannel, OnReservationMessage, _timeout, cancellationToken);
+        if (!candidacy.ExpectsFreeLease)
+            await SubscribeAsync(cancellationToken);
     }
 
     public ValueTask<AcquireWindow> GetAcquireWindowAsync(CancellationToken cancellationToken) => new(_schedule.Window);
 
     public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
     {
-        if (_reconnected)
+        if (_reconnected && _hasSubscribed)
             await ResubscribeAsync(cancellationToken);
 
         var replicationId = confirmation is null
@@ -100,6 +101,13 @@ internal sealed class RedisQueueEntry(
 
         var rank = int.Parse(response[0], CultureInfo.InvariantCulture);
         _schedule.OnRejected(LeaseState.Parse(response[2..], _schedule.State), sentAt, orphan, rank);
+        if (!_hasSubscribed)
+        {
+            await SubscribeAsync(cancellationToken);
+            // A release before the subscription has dropped this candidate from the queue as dead.
+            _schedule.ScheduleNow();
+        }
+
         return null;
     }
 
@@ -109,7 +117,8 @@ internal sealed class RedisQueueEntry(
         if (outcome == WaitOutcome.Canceled)
             await RunCleanupScriptAsync(RedisScript.Withdraw, []);
 
-        _ = UnsubscribeAsync(outcome);
+        if (_hasSubscribed)
+            _ = UnsubscribeAsync(outcome);
     }
 
     /// <summary>
@@ -129,6 +138,14 @@ internal sealed class RedisQueueEntry(
         _reconnected = true;
         _schedule.ScheduleNow();
         Wake.Set();
+    }
+
+    private async ValueTask SubscribeAsync(CancellationToken cancellationToken)
+    {
+        // The client keeps a handler even if its request fails, so the handler must then be removed too.
+        _hasSubscribed = true;
+        await calls.SubscribeAsync(StateChannel, OnStateMessage, _timeout, cancellationToken);
+        await calls.SubscribeAsync(ReservationChannel, OnReservationMessage, _timeout, cancellationToken);
     }
 
     /// <summary>

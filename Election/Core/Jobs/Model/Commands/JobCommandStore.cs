@@ -84,6 +84,7 @@ internal sealed class JobCommandStore(ElectionContext context)
     {
         RetryPeriod = context.Times.RetryPeriod,
         IsForSideElection = true,
+        ExpectsFreeLease = true,
         // A writer only writes to the fenced ledger, so no command has to wait for the lease of one that has crashed.
         FailoverOnDisconnect = StoreCapabilities.Of(context.Store).RenewsInSession,
     };

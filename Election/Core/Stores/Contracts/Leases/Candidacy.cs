@@ -80,6 +80,9 @@ public sealed class Candidacy
     /// <summary>Whether this is a request for the lease of a partition or of another side election.</summary>
     internal bool IsForSideElection { get; init; }
 
+    /// <summary>Whether the lease is rarely held, so a store may request it before it prepares to wait.</summary>
+    internal bool ExpectsFreeLease { get; init; }
+
     /// <summary>Gets the highest fencing token that this candidate has seen, or 0 if it has seen none.</summary>
     public long HighestToken => Interlocked.Read(ref _highestToken);
 
