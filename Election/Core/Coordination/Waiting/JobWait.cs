@@ -14,8 +14,6 @@ namespace AspireElection.Jobs;
 /// <param name="request">The ID of a run request until whose end no earlier result counts, or null.</param>
 internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job, long? request)
 {
-    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(250);
-
     /// <summary>
     /// A leader whose build has the awaited job records its job catalog or a run of the job within this time.
     /// </summary>
@@ -46,9 +44,6 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
     private TimeSpan HandoverTime => Context.Times.LeaseDuration * 3;
 
-    private TimeSpan PollInterval =>
-        Context.Times.RetryPeriod < MaxPollInterval ? Context.Times.RetryPeriod : MaxPollInterval;
-
     /// <summary>Whether this node leads only for the awaited job: by a handover, or before its host starts.</summary>
     private bool HoldsBackOtherWork => _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
 
@@ -62,10 +57,11 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var intervals = new PollIntervals(Context.Times.RetryPeriod);
         try
         {
             while (!await HasSucceededAsync(ended.Token))
-                await Task.Delay(PollInterval, Clock, cancellationToken);
+                await Task.Delay(intervals.Next(), Clock, cancellationToken);
         }
         finally
         {

@@ -10,8 +10,6 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
     /// <summary>A poll reads further partitions only if all of these have finished, which bounds its cost.</summary>
     private const int BatchSize = 16;
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
-
     private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
     private readonly PartitionRecords _records = new(node.Store, node.Election, job.Name);
     private readonly Dictionary<string, ObservedJob> _lastObserved = [];
@@ -28,10 +26,11 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var intervals = new PollIntervals(Context.Times.RetryPeriod);
         while (await FindObstacleAsync(cancellationToken) is { } reason)
         {
             _log.Report(reason, _advice);
-            await Task.Delay(PollInterval, Context.Clock, cancellationToken);
+            await Task.Delay(intervals.Next(), Context.Clock, cancellationToken);
         }
     }
 
