@@ -27,30 +27,14 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
     public static ContextScope Create<TContext>(IServiceProvider services, string election)
         where TContext : DbContext
     {
-        var result = new ContextScope(services.CreateAsyncScope(), () => Create<TContext>(services, election));
         try
         {
-            var scoped = result._scope.ServiceProvider;
-            result._resolved = scoped.GetService<TContext>();
-            if (result._resolved is null)
-            {
-                result._created = scoped.GetService<IDbContextFactory<TContext>>()?.CreateDbContext()
-                    ?? throw new InvalidOperationException(
-                        $"Election '{election}': the host has no {typeof(TContext).Name}; register it with " +
-                        "AddDbContext, AddDbContextPool or AddDbContextFactory.");
-            }
-
-            // Npgsql parses the connection string when it builds a data source, at the first use of any service.
-            _ = result.Context.GetInfrastructure();
-            return result;
+            return Resolve<TContext>(services, election);
         }
-        catch (Exception exception)
+        catch (Exception exception) when (IsFromConnectionStringParser(exception))
         {
-            result.Dispose();
-            if (IsFromConnectionStringParser(exception))
-                throw Providers.ConcealParseError(exception);
-
-            throw;
+            // The error can also come from the disposal, because a pool resets the context that it takes back.
+            throw Providers.ConcealParseError(exception);
         }
     }
 
@@ -78,6 +62,33 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
         {
             if (_created is not null)
                 await _created.DisposeAsync();
+        }
+    }
+
+    private static ContextScope Resolve<TContext>(IServiceProvider services, string election)
+        where TContext : DbContext
+    {
+        var result = new ContextScope(services.CreateAsyncScope(), () => Create<TContext>(services, election));
+        try
+        {
+            var scoped = result._scope.ServiceProvider;
+            result._resolved = scoped.GetService<TContext>();
+            if (result._resolved is null)
+            {
+                result._created = scoped.GetService<IDbContextFactory<TContext>>()?.CreateDbContext()
+                    ?? throw new InvalidOperationException(
+                        $"Election '{election}': the host has no {typeof(TContext).Name}; register it with " +
+                        "AddDbContext, AddDbContextPool or AddDbContextFactory.");
+            }
+
+            // Npgsql parses the connection string when it builds a data source, at the first use of any service.
+            _ = result.Context.GetInfrastructure();
+            return result;
+        }
+        catch
+        {
+            result.Dispose();
+            throw;
         }
     }
 

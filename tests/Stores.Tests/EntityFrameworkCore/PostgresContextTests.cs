@@ -155,20 +155,29 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
     }
 
     [Theory]
-    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", true)]
-    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", false)]
-    [InlineData("Host=localhost;Password=a;hunter2=b", true)]
-    [InlineData("Host=localhost;Password=a;hunter2=b", false)]
+    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", "scoped", true)]
+    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", "scoped", false)]
+    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", "pool", true)]
+    [InlineData("postgres://shop:hunter2@localhost/shop?sslmode=require", "pooled factory", false)]
+    [InlineData("Host=localhost;Password=a;hunter2=b", "scoped", true)]
+    [InlineData("Host=localhost;Password=a;hunter2=b", "scoped", false)]
+    [InlineData("Host=localhost;Password=a;hunter2=b", "pool", false)]
+    [InlineData("Host=localhost;Password=a;hunter2=b", "pooled factory", true)]
     public async Task A_context_that_builds_its_data_source_from_an_invalid_string_fails_the_start_without_a_secret(
-        string invalid, bool electsOnContext)
+        string invalid, string registration, bool electsOnContext)
     {
-        await using var host = new ShopHost(
-            options => options.UseNpgsql(invalid, npgsql => npgsql.MapEnum<DayOfWeek>()),
-            election =>
+        Action<DbContextOptionsBuilder> use = options => options.UseNpgsql(invalid, o => o.MapEnum<DayOfWeek>());
+        await using var host = new ShopHost(election =>
+        {
+            _ = registration switch
             {
-                if (!electsOnContext)
-                    election.UseStore(new InProcessStore()).AddMigrations<ShopContext>();
-            });
+                "pool" => election.Services.AddDbContextPool<ShopContext>(use),
+                "pooled factory" => election.Services.AddPooledDbContextFactory<ShopContext>(use),
+                _ => election.Services.AddDbContext<ShopContext>(use),
+            };
+            if (!electsOnContext)
+                election.UseStore(new InProcessStore()).AddMigrations<ShopContext>();
+        });
 
         var error = await Assert.ThrowsAnyAsync<Exception>(host.StartAsync);
 
