@@ -38,7 +38,8 @@ internal sealed class RedisQueueEntry(
             _leaderWatch = new LeaderWatch(calls, candidacy, () => _schedule.State);
 
         _leaderWatch?.Start();
-        // Subscribe before joining the queue, because a waiter without a subscription is considered dead.
+        // Subscribe before joining the queue, because a waiter without a subscription is considered dead. A candidate
+        // that expects a free lease subscribes after its first rejection instead, and then tries again.
         if (!candidacy.ExpectsFreeLease)
             await SubscribeAsync(cancellationToken);
     }
@@ -104,7 +105,7 @@ internal sealed class RedisQueueEntry(
         if (!_hasSubscribed)
         {
             await SubscribeAsync(cancellationToken);
-            // A release before the subscription has dropped this candidate from the queue as dead.
+            // A release before the subscription may have dropped this candidate from the queue as dead.
             _schedule.ScheduleNow();
         }
 
