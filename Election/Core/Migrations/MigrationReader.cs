@@ -58,7 +58,7 @@ internal sealed class MigrationReader(
         }
     }
 
-    /// <summary>The message of another exception may quote the connection string.</summary>
+    /// <summary>Omits the message of a driver's exception, because it may quote the connection string.</summary>
     private string Describe(Exception exception) => exception is StoreUnavailableException
         ? exception.Message
         : $"reading from the {context.Store.Kind} store failed with {exception.GetType().Name}; " +
