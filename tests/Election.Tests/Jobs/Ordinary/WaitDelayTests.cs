@@ -1,4 +1,3 @@
-using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Partitions.Tenants;
 
