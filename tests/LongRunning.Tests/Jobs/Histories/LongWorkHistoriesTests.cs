@@ -28,6 +28,7 @@ public sealed class LongWorkHistoriesTests
     [InlineData(307)]
     [InlineData(493)]
     [InlineData(555)]
+    [InlineData(682)]
     [InlineData(6981)]
     [InlineData(14853)]
     public void A_history_of_work_that_once_failed_satisfies_every_invariant(int seed) => WorkHistory.Run((ulong)seed);

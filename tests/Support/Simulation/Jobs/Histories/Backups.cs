@@ -30,13 +30,22 @@ internal sealed class Backups(Cluster cluster)
         _restored.Remove((election, key));
     }
 
-    public IReadOnlyDictionary<string, string> OnRead(string election, IReadOnlyDictionary<string, string> entries)
+    /// <summary>Returns the function that replaces the restored entries in the result of a read that begins.</summary>
+    public Func<IReadOnlyDictionary<string, string>, IReadOnlyDictionary<string, string>> OnReading(string election)
+    {
+        // A read that overlaps a write may return the entry from before the restore, which a real store has lost.
+        var restoredAtStart = _restored.Where(entry => entry.Election == election).Select(e => e.Key).ToHashSet();
+        return entries => OnRead(election, entries, restoredAtStart);
+    }
+
+    private Dictionary<string, string> OnRead(
+        string election, IReadOnlyDictionary<string, string> entries, HashSet<string> restoredAtStart)
     {
         Dictionary<string, string> result = [];
         foreach (var (key, value) in entries)
         {
             // A read also reveals the writes that were not acknowledged.
-            if (!_restored.Contains((election, key)))
+            if (!_restored.Contains((election, key)) && !restoredAtStart.Contains(key))
                 OnWritten(election, key, result[key] = value);
             else if (_backup.TryGetValue((election, key), out var earlier))
                 result[key] = earlier;

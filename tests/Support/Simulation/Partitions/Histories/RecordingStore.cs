@@ -97,11 +97,12 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
     {
+        var restore = cluster.Work?.Backups.OnReading(election);
         var entries = await store.ReadAsync(election, prefix, cancellationToken);
         // A plan without its origin is only half written.
         if (entries.ContainsKey(PlanKey) && entries.ContainsKey("origin"))
             FirstPlanAt.TryAdd(election, cluster.Now);
-        return cluster.Work?.Backups.OnRead(election, entries) ?? entries;
+        return restore?.Invoke(entries) ?? entries;
     }
 
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
