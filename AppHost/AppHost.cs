@@ -9,7 +9,7 @@ var postgres = builder.AddPostgres("postgres");
 var election = builder.Configuration["LOCK_NAME"] ?? "leader-election-demo";
 var store = redis; // Or postgres, to elect through an advisory lock.
 
-var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: null)
+var worker = builder.AddDotnetProject("worker", "../Workers", options => options.ExcludeLaunchProfile = true)
     .WithHttpEndpoint().WithHttpHealthCheck("/health")
     .WithReference(redis).WaitFor(redis)
     .WithReference(postgres).WaitFor(postgres)
@@ -17,7 +17,7 @@ var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: n
     .WithReplicas(3)
     .WithElection(election);
 
-builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
+builder.AddDotnetProject("dashboard", "../Dashboard", options => options.ExcludeLaunchProfile = true)
     .WithHttpEndpoint().WithHttpHealthCheck("/health").WithExternalHttpEndpoints()
     .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
     .WithReference(store).WaitFor(store)

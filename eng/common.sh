@@ -36,8 +36,8 @@ need() {
 }
 
 need_dotnet() {
-    need dotnet 'this project needs the .NET 10 SDK' \
-        'sudo apt-get install dotnet-sdk-10.0, or https://dotnet.microsoft.com/download/dotnet/10.0'
+    need dotnet 'this project needs the .NET 11 SDK' \
+        'sudo apt-get install dotnet-sdk-11.0, or https://dotnet.microsoft.com/download/dotnet/11.0'
 }
 
 # locked FILE COMMAND...: runs the command under a file lock, so that concurrent runs are serialized. The command does

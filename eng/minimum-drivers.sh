@@ -20,7 +20,7 @@ validate_drivers() {
 # EF Core keep their driver, because its provider needs that version.
 copy_with_minimum_drivers() {
     local folder
-    for folder in "$outputs"/{Stores.Tests,NetworkNode,Outbox,RolloutApp,ShopApp,JoiningApp}; do
+    for folder in "$outputs"/{Stores.Tests,NetworkNode,Outbox,RolloutApp,ShopApp}; do
         rm -rf "$folder/minimum"
         cp --archive --link "$folder/debug" "$folder/minimum"
     done

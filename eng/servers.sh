@@ -291,13 +291,13 @@ install_mysql() {
 }
 
 has_recent_node() {
-    command -v npm > /dev/null && node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2> /dev/null
+    command -v npm > /dev/null && node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2> /dev/null
 }
 
 install_azurite() {
-    local tree=$cache/servers/azurite-blob package=azurite@3.35.0
+    local tree=$cache/servers/azurite-blob package=azurite@3.38.0
     rm -rf "$tree"
-    has_recent_node || create_environment azurite-blob 'nodejs=22' || return 1
+    has_recent_node || create_environment azurite-blob 'nodejs=26' || return 1
     step "Azurite is not installed: fetching $package with npm into the cache"
     mkdir -p "$tree/bin" "$tree/azurite"
     if ! PATH=$tree/bin:$PATH npm install --prefix "$tree/azurite" --ignore-scripts --no-audit --no-fund \
@@ -319,7 +319,7 @@ install_garnet() {
     local tree=$cache/servers/garnet-server
     step 'garnet-server is not installed: fetching the .NET tool into the cache'
     rm -rf "$tree"
-    if ! dotnet tool install garnet-server --version 2.2.13 --tool-path "$tree/bin" < /dev/null | indent; then
+    if ! dotnet tool install garnet-server --version 2.2.16 --tool-path "$tree/bin" < /dev/null | indent; then
         warn 'the .NET tool garnet-server could not be installed: check the network, or put it on PATH'
         return 1
     fi

@@ -59,6 +59,7 @@ tools_of() {
             packaging-wine:*) echo wine ;;
             packaging-*) echo redis postgres etcd kube-apiserver kubectl docker-compose ;;
             *:Topology | mutants-*) echo redis postgres etcd ;;
+            *:MySqlContext) echo mariadbd mysqld ;;
             *:Browser) echo redis postgres chromium ;;
             conformance-variants-*) echo redis valkey-server garnet-server mysqld postgres pgbouncer ;;
             conformance-kubernetes:*) echo etcd kube-apiserver ;;

@@ -86,8 +86,8 @@ jobs:
           name: packages
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
-      - run: dotnet new globaljson --sdk-version 10.0.100 --roll-forward latestFeature
+          dotnet-version: 11.0.x
+      - run: dotnet new globaljson --sdk-version 11.0.100 --roll-forward latestFeature
       # The key expires after an hour, so it is requested last.
       - uses: NuGet/login@v1
         id: login

@@ -1,11 +1,11 @@
 namespace AspireElection.AppHost;
 
-/// <summary>The resources that <c>AppHost.cs</c> declares. They are found by type, so they can have any name.</summary>
+/// <summary>The resources that <c>AppHost.cs</c> declares. They can have any name.</summary>
 internal sealed class DeclaredTopology(IDistributedApplicationBuilder builder)
 {
-    public IResourceBuilder<ProjectResource> Worker { get; } = FindProject<Projects.Workers>(builder);
+    public IResourceBuilder<DotnetProjectResource> Worker { get; } = FindProject(builder, "Workers");
 
-    public IResourceBuilder<ProjectResource> Page { get; } = FindProject<Projects.Dashboard>(builder);
+    public IResourceBuilder<DotnetProjectResource> Page { get; } = FindProject(builder, "Dashboard");
 
     /// <summary>The servers that have been neither replaced nor removed.</summary>
     public List<IResourceWithConnectionString> Containers =>
@@ -35,13 +35,12 @@ internal sealed class DeclaredTopology(IDistributedApplicationBuilder builder)
     private static bool IsServerContainer(IResource resource) =>
         resource is ContainerResource && KindOf(resource) is not null;
 
-    private static IResourceBuilder<ProjectResource> FindProject<TProject>(IDistributedApplicationBuilder builder)
-        where TProject : IProjectMetadata, new()
+    private static IResourceBuilder<DotnetProjectResource> FindProject(
+        IDistributedApplicationBuilder builder, string name)
     {
-        var path = new TProject().ProjectPath;
-        var project = builder.Resources.OfType<ProjectResource>()
-            .FirstOrDefault(resource => resource.GetProjectMetadata().ProjectPath == path);
+        var project = builder.Resources.OfType<DotnetProjectResource>()
+            .FirstOrDefault(each => Path.GetFileName(each.GetProjectMetadata().ProjectPath) == $"{name}.csproj");
         return builder.CreateResourceBuilder(project ?? throw new DistributedApplicationException(
-            $"The demo needs the project {typeof(TProject).Name}; add it to AppHost.cs, or delete the Demo lines"));
+            $"The demo needs the project {name}; add it to AppHost.cs, or delete the Demo lines"));
     }
 }

@@ -6,7 +6,7 @@ var builder = DistributedApplication.CreateBuilder(args);
 IResourceBuilder<IResourceWithConnectionString> redis = builder.Configuration["ConnectionStrings:redis"] is null
     ? builder.AddRedis("redis")
     : builder.AddConnectionString("redis");
-builder.AddProject<Projects.WebApp>("api")
+builder.AddDotnetProject("api", "../WebApp")
     .WithHttpEndpoint().WithEnvironment("ASPNETCORE_ENVIRONMENT", "Development")
     .WithReplicas(3)
     .WithElection("shop", redis);

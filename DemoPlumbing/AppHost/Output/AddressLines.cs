@@ -51,7 +51,7 @@ internal sealed class AddressLines(
     private string? AddressOf(IResource resource) => resource switch
     {
         { Name: AspireDashboardResource } => LoginLink(),
-        ProjectResource project when project.GetEndpoint("http") is { Exists: true } http =>
+        DotnetProjectResource project when project.GetEndpoint("http") is { Exists: true } http =>
             AspireLinks.AddressAt(http.Port),
         _ => null,
     };

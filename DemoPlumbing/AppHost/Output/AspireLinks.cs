@@ -16,8 +16,8 @@ internal static class AspireLinks
     /// Passes the Aspire dashboard's address to the project without the login token, so a visitor who is not logged in
     /// to the Aspire dashboard must log in.
     /// </summary>
-    public static IResourceBuilder<ProjectResource> WithAspireLinks(
-        this IResourceBuilder<ProjectResource> project, IResource worker)
+    public static IResourceBuilder<DotnetProjectResource> WithAspireLinks(
+        this IResourceBuilder<DotnetProjectResource> project, IResource worker)
     {
         var builder = project.ApplicationBuilder;
         project.WithEndpoint("http", http => builder.Configuration[PageSetting] = $"{AddressAt(http.Port)}/");

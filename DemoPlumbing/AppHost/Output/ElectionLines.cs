@@ -3,7 +3,7 @@ namespace AspireElection.AppHost;
 /// <summary>
 /// Prints each change of leader, and once what to try. It reads the rows that <c>WithElection</c> publishes.
 /// </summary>
-internal sealed class ElectionLines(ProjectResource worker, IResource page)
+internal sealed class ElectionLines(DotnetProjectResource worker, IResource page)
 {
     private const string CacheJob = "cache-warming";
 

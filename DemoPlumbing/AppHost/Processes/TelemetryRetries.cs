@@ -9,7 +9,7 @@ internal static class TelemetryRetries
     /// graceful resignation must not wait for that. No telemetry is lost while the Aspire dashboard starts, because
     /// Aspire's control plane listens on its behalf and holds the requests until it is ready.
     /// </remarks>
-    public static IResourceBuilder<ProjectResource> WithoutTelemetryRetries(
-        this IResourceBuilder<ProjectResource> project) =>
+    public static IResourceBuilder<DotnetProjectResource> WithoutTelemetryRetries(
+        this IResourceBuilder<DotnetProjectResource> project) =>
         project.WithEnvironment(context => context.EnvironmentVariables.Remove("OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY"));
 }

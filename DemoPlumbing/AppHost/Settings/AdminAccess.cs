@@ -24,7 +24,7 @@ internal sealed class AdminAccess
 
     /// <summary>Gives the election page its token, and the one that <c>WithElection</c> gave the workers.</summary>
     public static async Task<AdminAccess> GrantAsync(
-        IResourceBuilder<ProjectResource> page, IResourceBuilder<ProjectResource> worker)
+        IResourceBuilder<DotnetProjectResource> page, IResourceBuilder<DotnetProjectResource> worker)
     {
         var builder = page.ApplicationBuilder;
         var name = worker.Resource.Name;

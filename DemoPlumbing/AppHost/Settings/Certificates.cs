@@ -7,7 +7,7 @@ internal static class Certificates
     public static void DisableHttpsCertificates(this IDistributedApplicationBuilder builder)
     {
 #pragma warning disable ASPIRECERTIFICATES001 // Aspire has no other way to opt out.
-        foreach (var project in builder.Resources.OfType<ProjectResource>())
+        foreach (var project in builder.Resources.OfType<DotnetProjectResource>())
             builder.CreateResourceBuilder(project).WithoutHttpsCertificate();
         foreach (var container in builder.Resources.OfType<ContainerResource>())
             builder.CreateResourceBuilder(container).WithoutHttpsCertificate();

@@ -53,8 +53,8 @@ internal static class ElectionStoreExtensions
         return store;
     }
 
-    public static IResourceBuilder<ProjectResource> WithStore(
-        this IResourceBuilder<ProjectResource> project, ElectionStore store, DeclaredTopology declared)
+    public static IResourceBuilder<DotnetProjectResource> WithStore(
+        this IResourceBuilder<DotnetProjectResource> project, ElectionStore store, DeclaredTopology declared)
     {
         project.WithEnvironment("ELECTION_STORE", store.Name);
         if (store.Folder is not null) project.WithEnvironment("LOCK_DIR", store.Folder);

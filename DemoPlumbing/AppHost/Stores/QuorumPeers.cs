@@ -28,7 +28,7 @@ internal sealed record QuorumPeers(string List, string Folder, IResourceBuilder<
         return new QuorumPeers(list, folder, key);
     }
 
-    public void ApplyTo(IResourceBuilder<ProjectResource> project) => project
+    public void ApplyTo(IResourceBuilder<DotnetProjectResource> project) => project
         .WithEnvironment("PEERS", List)
         .WithEnvironment("DATA_DIR", Folder)
         .WithEnvironment("ELECTION_CLUSTER_KEY", Key);

@@ -40,7 +40,7 @@ internal static class ServerRemoval
     private static bool DependsOn(IResource resource, IResource server) =>
         (resource as IResourceWithParent)?.Parent == server || resource.Annotations.Any(a => TargetOf(a) == server);
 
-    private static void RemoveReference(IResourceBuilder<ProjectResource> project, IResource server)
+    private static void RemoveReference(IResourceBuilder<DotnetProjectResource> project, IResource server)
     {
         var annotations = project.Resource.Annotations;
         foreach (var annotation in annotations.Where(a => TargetOf(a) == server).ToList())

@@ -51,7 +51,7 @@ internal sealed class KubernetesClientContender(
             catch (Exception exception)
             {
                 if (!cancellation.IsCancellationRequested)
-                    await Console.Error.WriteLineAsync(exception.GetBaseException().Message);
+                    await Console.Error.WriteLineAsync(exception.GetBaseException().Message, CancellationToken.None);
             }
         }
     }

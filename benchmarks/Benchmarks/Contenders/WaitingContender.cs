@@ -15,10 +15,13 @@ internal abstract class WaitingContender : IContender
     /// Starts acquiring the lock. A process with many locks acquires only free ones, so it waits for each acquisition
     /// to finish. Acquisitions that piled up would each use a connection.
     /// </summary>
-    public Task CampaignAsync() =>
-        ContenderEvents.ContenderCount > 1
-            ? AcquireOrExitAsync()
-            : Task.WhenAny(AcquireOrExitAsync(), Task.Delay(s_enqueueDelay));
+    public async Task CampaignAsync()
+    {
+        if (ContenderEvents.ContenderCount > 1)
+            await AcquireOrExitAsync();
+        else
+            await AcquireOrExitAsync().WaitAsync(s_enqueueDelay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     public abstract Task ResignAsync();
 

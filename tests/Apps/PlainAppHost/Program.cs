@@ -1,7 +1,7 @@
 // An application's own AppHost, which uses only the public API and has no appsettings.json.
 var builder = DistributedApplication.CreateBuilder(args);
 
-builder.AddProject<Projects.PlainWorker>("plain")
+builder.AddDotnetProject("plain", "../PlainWorker")
     .WithEnvironment("Folder", builder.Configuration["Folder"])
     .WithUrl("http://localhost/manual", "Manual")
     .WithElection("shop")

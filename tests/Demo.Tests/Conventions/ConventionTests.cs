@@ -96,20 +96,15 @@ public sealed partial class ConventionTests
         Assert.Empty(open);
     }
 
-    /// <summary>
-    /// If only the AppHost SDK version or only the Aspire package version were raised, the AppHost would silently be
-    /// generated and run by an SDK that does not match its Aspire packages.
-    /// </summary>
+    /// <summary>Otherwise the AppHost would silently run on the control plane of another version.</summary>
     [Fact]
-    public void The_AppHost_SDK_version_matches_the_Aspire_package_version()
+    public void All_Aspire_packages_have_one_version()
     {
         var packages = XDocument.Load(Path.Combine(SourceFolder.Root, "Directory.Packages.props"))
             .Descendants("PackageVersion")
             .Where(p => p.Attribute("Include")!.Value.StartsWith("Aspire.", StringComparison.Ordinal))
             .Select(p => p.Attribute("Version")!.Value);
-        var sdk =
-            XDocument.Load(Path.Combine(SourceFolder.Root, "AppHost", "AppHost.csproj")).Root!.Attribute("Sdk")!.Value;
-        Assert.Equal([sdk.Split('/')[1]], packages.Distinct());
+        Assert.Single(packages.Distinct());
     }
 
     /// <summary>

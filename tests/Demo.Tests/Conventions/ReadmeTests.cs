@@ -92,7 +92,7 @@ public sealed class ReadmeTests
     {
         var statementsFirst = CodeBlocks.Read("README.md", "cs")
             // The AppHost is a separate program, whose packages this project lacks.
-            .Where(block => !block.Contains("AddProject", StringComparison.Ordinal))
+            .Where(block => !block.Contains("AddDotnetProject", StringComparison.Ordinal))
             .Concat(CodeBlocks.Read("docs/guides/cache-warming.md", "cs"))
             .SelectMany(block => SyntaxFactory.ParseCompilationUnit(block).Members)
             .OrderByDescending(member => member.IsKind(SyntaxKind.GlobalStatement));

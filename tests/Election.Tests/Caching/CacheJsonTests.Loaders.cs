@@ -3,7 +3,6 @@ using System.Data.Common;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 
 namespace AspireElection.Tests.Caching;
 
@@ -68,7 +67,7 @@ public sealed partial class CacheJsonTests
             ReferenceHandler = ReferenceHandler.IgnoreCycles,
         };
 
-        var team = Shared(LoadTeam(), (JsonTypeInfo<Employee>)options.GetTypeInfo(typeof(Employee)));
+        var team = Shared(LoadTeam(), options.GetTypeInfo<Employee>());
 
         Assert.Null(team.Reports.Single().Manager);
     }

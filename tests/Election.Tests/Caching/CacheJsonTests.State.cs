@@ -10,7 +10,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using AspireElection.Caching;
 using System.Text.RegularExpressions;
 
@@ -155,7 +154,7 @@ public sealed partial class CacheJsonTests
         JsonSerializerOptions options = new(JsonSerializerOptions.Web) { ReferenceHandler = ReferenceHandler.Preserve };
 
         Shared((Euro, Euro, "a", "a", none, none));
-        var groups = Shared([group, group], (JsonTypeInfo<List<Group>>)options.GetTypeInfo(typeof(List<Group>)));
+        var groups = Shared([group, group], options.GetTypeInfo<List<Group>>());
         Assert.Same(groups[0], groups[1]);
     }
 
@@ -168,8 +167,7 @@ public sealed partial class CacheJsonTests
         Assert.Equal(("Mai", "darf", null), ((string?)words["May"], (string?)words["may"], words["MAY"]));
         Assert.NotNull(settings["A"]);
         Lossy("JsonNode", (settings, new JsonObject { ["secret"] = 1 }));
-        Lossy("JsonNode", new() { ["secret"] = 1 }, JsonSerializerOptions.Web.GetTypeInfo(typeof(JsonObject))
-            as JsonTypeInfo<JsonObject>);
+        Lossy("JsonNode", new() { ["secret"] = 1 }, JsonSerializerOptions.Web.GetTypeInfo<JsonObject>());
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class WarmUpTests
         while (!warmUp.Completion.IsCompleted)
         {
             meters.RecordObservableInstruments();
-            await Task.WhenAny(warmUp.Completion, Task.Delay(1));
+            await Task.Delay(1);
         }
 
         Assert.Equal(2, warmUp.CompletedTerms);

@@ -27,11 +27,7 @@ public sealed class ContextCycleTests
         var error = await Assert.ThrowsAsync<InvalidOperationException>(
             () => starting.WaitAsync(TimeSpan.FromSeconds(30)));
 
-        // From .NET 11, the container detects a cycle through factories before the library can.
-        if (Environment.Version.Major >= 11)
-            Assert.StartsWith("A circular dependency was detected", error.Message);
-        else
-            Assert.Matches("'shop' runs on ShopContext.*Inject IServiceProvider", error.Message);
+        Assert.StartsWith("A circular dependency was detected", error.Message);
     }
 
     [Fact]

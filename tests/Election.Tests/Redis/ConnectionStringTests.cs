@@ -20,7 +20,9 @@ public sealed class ConnectionStringTests
 
         Assert.Null(read.Problem);
         Assert.False(read.Address.IsDoubtful);
-        Assert.Equal(ConfigurationOptions.Parse(equivalent).ToString(), read.CreateOptions().ToString());
+        Assert.Equal(
+            ConfigurationOptions.Parse(equivalent).ToString(includePassword: true),
+            read.CreateOptions().ToString(includePassword: true));
     }
 
     [Theory]

@@ -35,7 +35,6 @@ public sealed class ImageTests
             config.GetProperty("Entrypoint").EnumerateArray().Select(a => a.GetString()));
         Assert.Equal(["8080/tcp"], config.GetProperty("ExposedPorts").EnumerateObject().Select(p => p.Name));
 
-        JsonElement Read(string file) =>
-            JsonDocument.Parse(File.ReadAllText(Path.Combine(folder.Path, file))).RootElement;
+        JsonElement Read(string file) => JsonElement.Parse(File.ReadAllText(Path.Combine(folder.Path, file)));
     }
 }

@@ -12,7 +12,7 @@ internal sealed partial class PublishedManifest(
     IReadOnlyDictionary<string, (string Host, int Port)> endpoints,
     IReadOnlyDictionary<string, string> secrets)
 {
-    private readonly JsonElement _resources = JsonDocument.Parse(text).RootElement.GetProperty("resources");
+    private readonly JsonElement _resources = JsonElement.Parse(text).GetProperty("resources");
 
     public IEnumerable<string> Containers =>
         _resources.EnumerateObject().Where(r => r.Value.GetProperty("type").GetString() == "container.v0")

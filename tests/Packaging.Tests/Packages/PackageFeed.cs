@@ -31,6 +31,13 @@ public sealed class PackageFeed : IDisposable
             .Select(package => $"{id}/{(string?)package.Attribute("Version")}")
             .Single();
 
+    public static void AddProjectReference(string projectFile, string reference)
+    {
+        var project = XElement.Load(projectFile);
+        project.Element("ItemGroup")!.Add(new XElement("ProjectReference", new XAttribute("Include", reference)));
+        project.Save(projectFile);
+    }
+
     /// <summary>Returns the paths of the <c>.nupkg</c> files.</summary>
     public async Task<string[]> ListAsync()
     {
@@ -53,7 +60,8 @@ public sealed class PackageFeed : IDisposable
         await File.WriteAllTextAsync($"{folder}/{name}.csproj", $"""
             <Project Sdk="{sdk}">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
+                <OutputType>Exe</OutputType>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>

@@ -9,7 +9,7 @@ namespace AspireElection.Tests.Packages;
 /// <summary>Creates and runs the worker in <c>PackagedWorker.cs.txt</c>, which uses only the packages.</summary>
 internal static class PackagedWorker
 {
-    public const string MinimumHosting = "Microsoft.Extensions.Hosting/10.0.0";
+    public const string MinimumHosting = "Microsoft.Extensions.Hosting/11.0.0";
 
     /// <summary>Writes the project and returns its folder.</summary>
     public static Task<string> CreateAsync(PackageFeed feed, string name) =>
@@ -31,7 +31,7 @@ internal static class PackagedWorker
     }
 
     /// <summary>Asserts that a job that blocks the thread pool finishes, on Redis and on PostgreSQL with TLS.</summary>
-    public static async Task FinishBusyJobsAsync(string executable, params IReadOnlyList<string> variables)
+    public static async Task FinishBusyJobsAsync(string executable)
     {
         await using var redis = new RedisServer();
         await using var postgres = new PostgresServer();
@@ -44,8 +44,7 @@ internal static class PackagedWorker
             FinishAsync("postgres", $"{postgres.ConnectionString};SSL Mode=Require"));
 
         Task FinishAsync(string store, string connectionString) =>
-            new BusyWorker(store, connectionString) { Executable = executable, Settings = variables }
-                .AssertFinishesAsync();
+            new BusyWorker(store, connectionString) { Executable = executable }.AssertFinishesAsync();
     }
 
     /// <summary>Reads a <c>.cs.txt</c> file, whose path is relative to this folder and has no extension.</summary>
@@ -58,7 +57,7 @@ internal static class PackagedWorker
     /// </summary>
     /// <returns>The output of the surviving worker.</returns>
     public static async Task<IReadOnlyList<string>> FailOverAsync(
-        string executable, string store, string connectionString, params IEnumerable<string> variables)
+        string executable, string store, string connectionString)
     {
         await using var first = Start();
         await using var second = Start();
@@ -84,7 +83,7 @@ internal static class PackagedWorker
 
         WorkerProcess Start() => new(
             new ProcessStartInfo(executable, store) { WorkingDirectory = Path.GetDirectoryName(executable) },
-            [$"ConnectionStrings__store={connectionString}", .. variables]);
+            [$"ConnectionStrings__store={connectionString}"]);
 
         IEnumerable<string> Later(string source) =>
             Reports(survivor, source).Where(r => r.Token > killed).Select(r => r.Detail);

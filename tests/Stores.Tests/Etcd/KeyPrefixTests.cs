@@ -24,7 +24,7 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
         Assert.Empty(await bank.ListAsync(Election, TestCancellation));
 
         var waiting = shop.AcquireAsync(CreateCandidacy("c"), TestCancellation).AsTask();
-        await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromMilliseconds(200)));
+        await Task.WhenAny(waiting.WaitAsync(TimeSpan.FromMilliseconds(200)));
         await shop.ReleaseAsync(held.Term, TestCancellation);
         await waiting.WaitAsync(WaitTimeout);
 

@@ -5,17 +5,18 @@ namespace AspireElection.Tests.Postgres;
 
 public sealed class MultiplexingTests
 {
-    [Theory]
-    [InlineData("", false)]
-    [InlineData("Multiplexing=false", false)]
-    [InlineData("multiplexing=True", true)]
-    public void The_setting_is_read_and_disabled_by_its_keyword(string connectionString, bool isEnabled)
+    /// <summary>Enables multiplexing in a run on the minimum drivers. Npgsql 11 rejects the keyword.</summary>
+    internal static string Setting { get; } =
+        new NpgsqlConnectionStringBuilder().ContainsKey("Multiplexing") ? "Multiplexing=true" : "";
+
+    [Fact]
+    public void Multiplexing_is_disabled_if_the_driver_has_it()
     {
-        var settings = new NpgsqlConnectionStringBuilder(connectionString);
-        Assert.Equal(isEnabled, Multiplexing.IsEnabled(settings));
+        var settings = new NpgsqlConnectionStringBuilder(Setting);
+        Assert.Equal(Setting != "", Multiplexing.IsEnabled(settings));
 
         Multiplexing.Disable(settings);
 
-        Assert.False(new NpgsqlConnectionStringBuilder(settings.ConnectionString).Multiplexing);
+        Assert.DoesNotContain("Multiplexing=true", settings.ConnectionString, StringComparison.OrdinalIgnoreCase);
     }
 }

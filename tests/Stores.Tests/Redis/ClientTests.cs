@@ -69,7 +69,8 @@ public sealed class ClientTests(RedisServer server) : RedisTests(server)
     internal static IConnectionMultiplexer Wrap(IConnectionMultiplexer inner, string settings = "")
     {
         var wrapper = Substitute.For<IConnectionMultiplexer>();
-        wrapper.Configuration.Returns(inner.Configuration + settings);
+        wrapper.Configuration.Returns(
+            ConfigurationOptions.Parse(inner.Configuration).ToString(includePassword: true) + settings);
         wrapper.GetDatabase().ReturnsForAnyArgs(inner.GetDatabase());
         wrapper.GetSubscriber().ReturnsForAnyArgs(inner.GetSubscriber());
         wrapper.GetServers().Returns(_ => inner.GetServers());

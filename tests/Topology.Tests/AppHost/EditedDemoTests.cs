@@ -44,7 +44,7 @@ public sealed class EditedDemoTests : IDisposable
         demo.Replace(AppHost, "WithReplicas(3)", "WithEnvironment(\"AspireElection__NodeId\", \"from-variable\")");
         demo.Replace(AppHost, "await Demo.", """
             if (builder.Configuration["Orders"] == "true") worker.WaitFor(postgres.AddDatabase("orders"));
-            builder.AddProject<Projects.Reader>("reader").WithHttpEndpoint().WithReference(redis).WaitFor(redis);
+            builder.AddDotnetProject("reader", "../Reader").WithHttpEndpoint().WithReference(redis).WaitFor(redis);
             var password = await postgres.Resource.PasswordParameter.GetValueAsync(default);
             File.WriteAllText(Path.Combine(builder.AppHostDirectory, "../password"), password);
             await Demo.
@@ -61,9 +61,6 @@ public sealed class EditedDemoTests : IDisposable
 
     private void AddReader()
     {
-        demo.Replace("AppHost/AppHost.csproj", "</ItemGroup>", """
-            <ProjectReference Include="../Reader/Reader.csproj" /></ItemGroup>
-            """);
         demo.Write("Reader/Reader.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <ItemGroup><ProjectReference Include="{SourceFolder.Root}/Election/Redis/Redis.csproj" /></ItemGroup>

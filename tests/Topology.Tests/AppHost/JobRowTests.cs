@@ -9,6 +9,8 @@ namespace AspireElection.Tests.AppHost;
 [Suite(TestSuite.Topology)]
 public sealed class JobRowTests : IAsyncDisposable
 {
+    private const string PlainWorker = "../PlainWorker";
+
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("election-rows-");
     private readonly CancellationTokenSource timeout = new(TimeSpan.FromMinutes(4));
     private DistributedApplication app = null!;
@@ -38,7 +40,7 @@ public sealed class JobRowTests : IAsyncDisposable
     [Fact]
     public async Task A_test_makes_a_single_replica_succeed_itself()
     {
-        await StartAsync(builder => builder.CreateResourceBuilder<ProjectResource>("plain").WithReplicas(1));
+        await StartAsync(builder => builder.CreateResourceBuilder<DotnetProjectResource>("plain").WithReplicas(1));
         var leader = await app.WaitForLeaderAsync("shop");
 
         Assert.Equal(leader, await app.ResignLeaderAsync("shop"));
@@ -146,7 +148,7 @@ public sealed class JobRowTests : IAsyncDisposable
     [InlineData(true)]
     public async Task A_second_project_in_the_election_is_reported_unless_it_only_observes(bool isObserver)
     {
-        await StartAsync(builder => builder.AddProject<Projects.PlainWorker>("second")
+        await StartAsync(builder => builder.AddDotnetProject("second", PlainWorker)
             .WithEnvironment("Folder", folder.FullName)
             .WithEnvironment("AspireElection__Observer", isObserver.ToString())
             .WithElection("shop"));
@@ -169,8 +171,8 @@ public sealed class JobRowTests : IAsyncDisposable
         Directory.CreateSymbolicLink(link, folder.CreateSubdirectory("locks").FullName);
         await StartAsync(builder =>
         {
-            builder.CreateResourceBuilder<ProjectResource>("plain").WithEnvironment("Folder", link);
-            builder.AddProject<Projects.PlainWorker>("second").WithEnvironment("Folder", link).WithElection("shop");
+            builder.CreateResourceBuilder<DotnetProjectResource>("plain").WithEnvironment("Folder", link);
+            builder.AddDotnetProject("second", PlainWorker).WithEnvironment("Folder", link).WithElection("shop");
         });
         await UntilUnhealthyAsync("shop", "'plain' and 'second'");
 
@@ -184,7 +186,7 @@ public sealed class JobRowTests : IAsyncDisposable
     [Fact]
     public async Task A_shared_election_is_healthy_if_each_project_also_has_a_separate_one()
     {
-        await StartAsync(builder => builder.AddProject<Projects.PlainWorker>("second")
+        await StartAsync(builder => builder.AddDotnetProject("second", PlainWorker)
             .WithEnvironment("Folder", folder.FullName)
             .WithEnvironment("SecondElection", "reports")
             .WithElection("shop")
@@ -204,7 +206,7 @@ public sealed class JobRowTests : IAsyncDisposable
     {
         const string Cause = "second-1 has no election 'shpo'; it has: shop, mail";
         await StartAsync(
-            builder => builder.AddProject<Projects.PlainWorker>("second")
+            builder => builder.AddDotnetProject("second", PlainWorker)
                 .WithEnvironment("Folder", folder.FullName)
                 .WithElection("shpo"),
             "migrations");

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using AspireElection.Tests.AppHost;
 
 namespace AspireElection.Tests.Containers;

@@ -1,7 +1,7 @@
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// Builds links to traces and logs in the Aspire dashboard, using the routes of Aspire 13:
+/// Builds links to traces and logs in the Aspire dashboard, using these routes:
 /// <c>/{page}/resource/{name}</c>, where the name of a replica includes its instance.
 /// </summary>
 /// <param name="dashboard">The address of the Aspire dashboard without the login token, or null for no links.</param>

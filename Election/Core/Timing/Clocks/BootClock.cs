@@ -56,7 +56,7 @@ public sealed partial class BootClock : TimeProvider
 
     /// <summary>
     /// In a 32-bit process, the layout that <c>clock_gettime</c> expects depends on the C library. This entry point has
-    /// a 64-bit <c>time_t</c> in both glibc 2.34 and musl 1.2, and .NET 10 does not run on earlier versions on 32-bit
+    /// a 64-bit <c>time_t</c> in both glibc 2.34 and musl 1.2, and .NET 11 does not run on earlier versions on 32-bit
     /// Arm.
     /// </summary>
     [LibraryImport("libc", EntryPoint = "__clock_gettime64")]

@@ -27,7 +27,7 @@ internal static class ReflectedContract
     /// <summary>Omits computed properties, which may depend on the clock or on a constructor's links.</summary>
     private static JsonSerializerOptions StoredOnly => field ??= CreateStoredOnly();
 
-    public static JsonTypeInfo<T> Plain<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    public static JsonTypeInfo<T> Plain<T>() => JsonSerializerOptions.Web.GetTypeInfo<T>();
 
     /// <summary>Adds public fields to the web defaults, and restores what an entity encapsulates.</summary>
     public static JsonTypeInfo<T> Extended<T>(bool hasCaseSensitiveNodes = false)
@@ -36,7 +36,7 @@ internal static class ReflectedContract
         {
             var options = hasCaseSensitiveNodes ? CaseSensitiveNodes : Options;
             options.MakeReadOnly();
-            return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+            return options.GetTypeInfo<T>();
         }
         catch (Exception error) when (error is InvalidOperationException or NotSupportedException)
         {

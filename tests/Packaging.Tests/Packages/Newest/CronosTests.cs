@@ -1,5 +1,3 @@
-using System.Xml.Linq;
-
 namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Cronos 0.11.0 and later have a lower assembly version than 0.9.0, and all of them must load.</summary>
@@ -34,16 +32,9 @@ public sealed class CronosTests(PackageFeed feed)
         var folder = await feed.CreateProjectAsync(
             name, "Microsoft.NET.Sdk.Worker", [.. library, $"Cronos/{version}"], Program);
         if (reference == "project")
-            ReferenceCore($"{folder}/{name}.csproj");
+            PackageFeed.AddProjectReference(
+                $"{folder}/{name}.csproj", Path.Combine(SourceFolder.Root, "Election", "Core", "Core.csproj"));
 
         await Command.SucceedAsync(await NewestApplication.BuildAsync(folder), []);
-    }
-
-    private static void ReferenceCore(string projectFile)
-    {
-        var core = Path.Combine(SourceFolder.Root, "Election", "Core", "Core.csproj");
-        var project = XElement.Load(projectFile);
-        project.Element("ItemGroup")!.Add(new XElement("ProjectReference", new XAttribute("Include", core)));
-        project.Save(projectFile);
     }
 }

@@ -17,8 +17,7 @@ internal static class NewestApplication
             .Select(reference => reference.Attribute("Update")!.Value)
             .Except(["Aspire.Hosting"])
             .Concat(s_optional)
-            // Later major versions of EF Core do not support net10.0.
-            .Select(id => id.Contains("EntityFrameworkCore", StringComparison.Ordinal) ? $"{id}/10.*" : $"{id}/*")
+            .Select(id => $"{id}/*")
             .Concat(PackageContentTests.Ids.Except(["AspireElection.Aspire"]));
 
     /// <summary>Adds the checks of dependencies to a project, and builds it with warnings as errors.</summary>
@@ -29,13 +28,14 @@ internal static class NewestApplication
             await File.WriteAllTextAsync($"{folder}/{name}.cs", await PackagedWorker.ReadSourceAsync($"Newest/{name}"));
 
         // NU1510: a web application gets the Microsoft.Extensions packages from its framework too.
+        // ASPIRE010: Aspire 13 recommends its CLI.
         await Command.SucceedAsync(
             "dotnet",
             [
                 "build", folder, "-c", Command.Configuration, "--no-dependencies", "-v", "q", "-warnaserror",
-                "-p:NoWarn=NU1510",
+                "-p:NoWarn=NU1510%3BASPIRE010",
             ],
             variables);
-        return $"{folder}/bin/{Command.Configuration}/net10.0/{Path.GetFileName(folder)}";
+        return $"{folder}/bin/{Command.Configuration}/net11.0/{Path.GetFileName(folder)}";
     }
 }

@@ -2,21 +2,16 @@ using AspireElection.Tests.Servers;
 
 namespace AspireElection.Tests.Packages.Newest;
 
-/// <summary>Runs the packages with the newest version of every dependency, on the newest runtime.</summary>
+/// <summary>Runs the packages with the newest version of every dependency.</summary>
 [Collection(SdkCommands.Name)]
 public sealed class NewestDependencyTests(PackageFeed feed)
 {
-    // The tests share the runtime and the executables, because creating them takes most of their time.
-    private static Task<(string Name, string? Value)[]>? s_runtime;
+    // The tests share the executables, because creating them takes most of their time.
     private static Task<string>? s_worker;
     private static Task<string>? s_inspector;
 
     private static IEnumerable<string> Assemblies =>
         PackageContentTests.Ids.Except(["AspireElection", "AspireElection.Aspire"]);
-
-    [Fact]
-    public async Task The_applications_run_on_the_newest_runtime() =>
-        Assert.Equal($"{NewestRuntime.Version}", await InspectAsync("runtime"));
 
     [Fact]
     public Task The_types_and_members_that_the_packages_were_compiled_against_exist() =>
@@ -102,22 +97,13 @@ public sealed class NewestDependencyTests(PackageFeed feed)
 
     [Fact]
     public async Task A_worker_finishes_a_job_that_blocks_the_thread_pool() =>
-        await PackagedWorker.FinishBusyJobsAsync(await GetWorkerAsync(), await GetRuntimeVariablesAsync());
+        await PackagedWorker.FinishBusyJobsAsync(await GetWorkerAsync());
 
-    private async Task<string> InspectAsync(params string[] arguments) => await Command.SucceedAsync(
-        await (s_inspector ??= BuildInspectorAsync()),
-        arguments,
-        await GetRuntimeAsync());
+    private async Task<string> InspectAsync(params string[] arguments) =>
+        await Command.SucceedAsync(await (s_inspector ??= BuildInspectorAsync()), arguments);
 
     private async Task<IReadOnlyList<string>> FailOverAsync(string store, string connectionString) =>
-        await PackagedWorker.FailOverAsync(
-            await GetWorkerAsync(), store, connectionString, await GetRuntimeVariablesAsync());
-
-    private async Task<List<string>> GetRuntimeVariablesAsync() =>
-        [.. (await GetRuntimeAsync()).Select(variable => $"{variable.Name}={variable.Value}")];
-
-    private async Task<(string Name, string? Value)[]> GetRuntimeAsync() =>
-        await (s_runtime ??= NewestRuntime.InstallAsync(await feed.CreateFolderAsync("Runtime")));
+        await PackagedWorker.FailOverAsync(await GetWorkerAsync(), store, connectionString);
 
     private Task<string> GetWorkerAsync() => s_worker ??= BuildWorkerAsync();
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using AspireElection.Hosting;
 using AspireElection.Tests.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
@@ -54,7 +53,7 @@ internal sealed class PriceSource : IDisposable
         {
             options.ConnectionName = "redis";
             if (_loader == PriceLoader.GraphWithIgnoredCycles)
-                options.JsonTypeInfo = (JsonTypeInfo<PriceList>)s_ignoringCycles.GetTypeInfo(typeof(PriceList));
+                options.JsonTypeInfo = s_ignoringCycles.GetTypeInfo<PriceList>();
         });
     }
 

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Text.RegularExpressions;
 using AspireElection.Tests.Servers;
 using MySqlConnector;
 
@@ -15,5 +16,6 @@ internal sealed class MariaDbFixtureStore(MariaDbServer server) : SqlFixtureStor
     protected override async Task<IEnumerable<string>> DefineAsync(string table) =>
         [(string)(await QueryAsync($"SHOW CREATE TABLE {table}"))[0][1]];
 
-    protected override string Quote(string text) => $"'{MySqlHelper.EscapeString(text)}'";
+    protected override string Quote(string text) =>
+        $"'{Regex.Replace(text, @"['""\\]", @"\$0")}'";
 }

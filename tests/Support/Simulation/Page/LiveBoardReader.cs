@@ -41,7 +41,7 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken cancellatio
 
     public static List<string> ApplyPatch(List<string> parts, string changes)
     {
-        foreach (var change in JsonDocument.Parse(changes).RootElement.EnumerateArray().Reverse())
+        foreach (var change in JsonElement.Parse(changes).EnumerateArray().Reverse())
         {
             var part = change[0].GetInt32();
             if (change[1].ValueKind == JsonValueKind.Array)

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 
 namespace AspireElection.Tests.AppHost;
@@ -36,14 +35,14 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     public static Task<RunningTopology> StartAsync(params string[] args) => StartAsync(args, _ => { });
 
     public static async Task<RunningTopology> StartAsync(
-        string[] args, Action<IResourceBuilder<ProjectResource>> configureWorker)
+        string[] args, Action<IResourceBuilder<DotnetProjectResource>> configureWorker)
     {
         // Aspire's version check would query the package feed. Finding the store servers can download them, which has a
         // separate timeout.
         args = [.. MachineServers.Prefer(args), "--ASPIRE_VERSION_CHECK_DISABLED=true"];
         using var timeout = new CancellationTokenSource(Wait.Startup);
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, timeout.Token);
-        configureWorker(builder.CreateResourceBuilder<ProjectResource>("worker"));
+        configureWorker(builder.CreateResourceBuilder<DotnetProjectResource>("worker"));
         var application = await builder.BuildAsync(timeout.Token);
         try
         {

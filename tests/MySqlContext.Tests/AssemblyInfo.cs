@@ -1,0 +1,4 @@
+using AspireElection.Tests;
+
+[assembly: Suite(TestSuite.Stores)]
+[assembly: LinuxOnly]
