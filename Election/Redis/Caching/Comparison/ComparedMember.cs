@@ -48,7 +48,11 @@ internal sealed record ComparedMember(Func<object, object?> Get, string? Place, 
     {
         var fields = FieldsOf(type).ToArray();
         if (contract is not { Kind: JsonTypeInfoKind.Object })
-            return [.. fields.Select(field => OfField(field, contract: null))];
+        {
+            var cases = UnionCase.AllOf(contract).Select(each =>
+                new ComparedMember(each.Get, Place: null, MemberRole.Written) { Contract = each.Contract });
+            return [.. cases, .. fields.Select(field => OfField(field, contract: null))];
+        }
 
         var written = contract.Properties.Where(IsRestorable).OrderByDescending(Members.IsAssigned).ToArray();
         var uncovered = fields.Where(field => !written.Any(property => Covers(property, field)));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -14,6 +15,8 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
 
     public static string? FindMissing(ReadOnlyMemory<byte> json, JsonTypeInfo contract)
     {
+        contract = Contracts.WithoutNullable(contract);
+
         // A converter writes the whole value, so the JSON need not be scanned.
         if (contract is { Kind: JsonTypeInfoKind.None, PolymorphismOptions: null })
             return null;
@@ -73,10 +76,38 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
             case (JsonTokenType.StartObject, JsonTypeInfoKind.Enumerable):
                 // The items are in "$values", and the other metadata is scalar.
                 return CheckValues(ref json, contract.Type);
+            case (JsonTokenType.StartObject or JsonTokenType.StartArray, JsonTypeInfoKind.Union):
+                return Check(ref json, FindCase(json, contract));
             default:
                 json.Skip();
                 return null;
         }
+    }
+
+    /// <summary>Reads ahead in a copy of the reader. The serializer rejects JSON that fits several cases.</summary>
+    private Type? FindCase(Utf8JsonReader json, JsonTypeInfo union)
+    {
+        if (union.TypeClassifier is { } classify)
+            return classify(ref json);
+
+        var isArray = json.TokenType == JsonTokenType.StartArray;
+        var fitting = union.UnionCases.Where(each => Fits(each.CaseType, isArray)).ToList();
+        return fitting is [var only] ? only.CaseType : null;
+    }
+
+    /// <summary>Whether the JSON of a type can be an array, or else an object.</summary>
+    private bool Fits(Type type, bool isArray)
+    {
+        // Unions can be cases of each other.
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        var contract = ContractOf(type);
+        return contract.Kind switch
+        {
+            JsonTypeInfoKind.Enumerable => isArray,
+            JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary => !isArray,
+            JsonTypeInfoKind.Union => contract.UnionCases.Any(each => Fits(each.CaseType, isArray)),
+            _ => false,
+        };
     }
 
     private string? CheckItems(ref Utf8JsonReader json, JsonTypeInfo contract)
@@ -139,11 +170,7 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
         if (_contracts.TryGetValue(type, out var contract))
             return contract;
 
-        contract = options.GetTypeInfo(type);
-        if (contract.Kind != JsonTypeInfoKind.None && Nullable.GetUnderlyingType(type) is { } underlying)
-            contract = options.GetTypeInfo(underlying);
-
-        return _contracts[type] = contract;
+        return _contracts[type] = Contracts.WithoutNullable(options.GetTypeInfo(type));
     }
 
     private Properties PropertiesOf(JsonTypeInfo contract)

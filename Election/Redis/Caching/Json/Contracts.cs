@@ -22,7 +22,18 @@ internal static class Contracts
         if (declared is null || declared.Type == actual)
             return declared;
 
-        var isNullable = declared.Type.IsValueType && declared.Kind != JsonTypeInfoKind.None;
-        return isNullable || declared.PolymorphismOptions is not null ? Of(actual, declared) ?? declared : declared;
+        return declared.PolymorphismOptions is null ? WithoutNullable(declared) : Of(actual, declared) ?? declared;
+    }
+
+    /// <summary>Returns the contract of a nullable type's value, unless a converter writes that.</summary>
+    public static JsonTypeInfo WithoutNullable(JsonTypeInfo contract)
+    {
+        if (Of(Nullable.GetUnderlyingType(contract.Type), contract) is not { } underlying)
+            return contract;
+
+        // A nullable type has the kind of its value, except for a union.
+        return contract.Kind != JsonTypeInfoKind.None || underlying.Kind == JsonTypeInfoKind.Union
+            ? underlying
+            : contract;
     }
 }

@@ -7,7 +7,7 @@ namespace AspireElection.Caching;
 
 /// <summary>A member that may lead to an enum or a <see cref="JsonNode"/>.</summary>
 /// <param name="Get">Reads it from its owner.</param>
-/// <param name="Name">Its name in JSON in lowercase, or null for a field of a value that a converter writes.</param>
+/// <param name="Name">Its name in JSON in lowercase, or null if it has none, like the case of a union.</param>
 /// <param name="Contract">Its contract, if that is known.</param>
 /// <param name="IsParsed">False if a reader computes it.</param>
 internal sealed record SurveyRoute(Func<object, object?> Get, string? Name, JsonTypeInfo? Contract, bool IsParsed);
@@ -50,8 +50,10 @@ internal sealed class SurveyRoutes
             where MayMatter(property.PropertyType, inner, [])
             select new SurveyRoute(
                 property.Get!, property.Name.ToLowerInvariant(), inner, Members.HoldsData(property, contract));
+        var cases = UnionCase.AllOf(contract)
+            .Select(each => new SurveyRoute(each.Get, Name: null, each.Contract, IsParsed: true));
         return new(
-            [.. properties],
+            [.. properties, .. cases],
             HasItems: contract.ElementType is not null && MayMatter(contract.Type, contract, []),
             Contracts.Of(contract.KeyType, contract),
             Contracts.Of(contract.ElementType, contract));
@@ -94,6 +96,7 @@ internal sealed class SurveyRoutes
             return false;
 
         return contract.PolymorphismOptions is not null ||
+            UnionCase.AllOf(contract).Any(each => MayMatter(each.Type, each.Contract, seen)) ||
             MayMatter(contract.KeyType, Contracts.Of(contract.KeyType, contract), seen) ||
             MayMatter(contract.ElementType, Contracts.Of(contract.ElementType, contract), seen) ||
             contract.Properties.Any(property =>
