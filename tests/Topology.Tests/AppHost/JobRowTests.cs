@@ -227,7 +227,8 @@ public sealed class JobRowTests : IAsyncDisposable
         Array.ForEach(failing, work => File.WriteAllText(FileOf(work), ""));
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.PlainAppHost>(
             [$"--Folder={folder.FullName}", "--ASPIRE_VERSION_CHECK_DISABLED=true"], timeout.Token);
-        extend(builder);
+        // AddDotnetProject fails on the testing builder, which is a wrapper, if the AppHost has called it too.
+        extend(builder.CreateResourceBuilder<DotnetProjectResource>("plain").ApplicationBuilder);
         app = await builder.BuildAsync(timeout.Token);
         await app.StartAsync(timeout.Token);
     }
