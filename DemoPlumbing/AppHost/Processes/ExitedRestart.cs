@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using AspireElection.DemoPlumbing.AppHost;
 using AspireElection.Resources;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.AppHost;
@@ -13,6 +14,7 @@ internal sealed partial class ExitedRestart(
     IResource resource,
     ResourceNotificationService notifications,
     ResourceCommandService commands,
+    IHostApplicationLifetime lifetime,
     TimeProvider clock,
     ILogger<ExitedRestart> logger) : EarlyService
 {
@@ -67,6 +69,9 @@ internal sealed partial class ExitedRestart(
     private async Task RestartAsync(
         string replica, int? exitCode, Func<bool> stillExited, CancellationToken stoppingToken)
     {
+        // A stop during the start ends the replicas, but not this service.
+        if (lifetime.ApplicationStopping.IsCancellationRequested) return;
+
         var line = $"{replica} exited with code {exitCode}; restarting it in {s_delay.TotalSeconds} s";
         if (exitCode == Demo.InvalidSettingsExitCode)
             line += ". Its settings are invalid; for the reason, see its console log in the Aspire dashboard";

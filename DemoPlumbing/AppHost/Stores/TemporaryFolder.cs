@@ -11,8 +11,10 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
     {
         var folder = Path.Combine(
             Path.GetTempPath(), $"aspire-election-{purpose}-{Environment.ProcessId}-{Path.GetRandomFileName()}");
-        // The host creates its services before Aspire starts any process, but starts this one only afterward.
-        builder.Services.AddHostedService(_ => new TemporaryFolder(Directory.CreateDirectory(folder).FullName));
+        // The first service is created before Aspire starts any process, and is disposed last. The order matters for a
+        // stop during the start, because Aspire then ends its processes only when it is disposed.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
+            _ => new TemporaryFolder(Directory.CreateDirectory(folder).FullName)));
         return folder;
     }
 

@@ -122,6 +122,19 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
+    public async Task A_stop_while_Aspire_builds_the_projects_prints_no_error_and_leaves_nothing_behind()
+    {
+        using var host = new AppHostProcess(new Dictionary<string, string>(), "--store", "file");
+        await host.AddressAsync("aspire");
+
+        await StopAndAssertCleanAsync(host);
+
+        Assert.Equal(0, host.ExitCode);
+        Assert.DoesNotContain(host.Lines, line => line.StartsWith("fail:", StringComparison.Ordinal));
+        Assert.DoesNotContain(host.Lines, line => line.Contains("restarting", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task The_AppHost_reports_a_Redis_server_that_exits_while_the_workers_wait_for_it()
     {
         MachineServers.SkipUnlessSupported();
