@@ -21,14 +21,11 @@ internal sealed record CommandResult(string? Problem, string Output = "", bool I
             using var process = Process.Start(start)!;
             try
             {
-                // A full output pipe would block the command and prevent it from exiting.
-                var output = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
-                var errors = process.StandardError.ReadToEndAsync(timeoutSource.Token);
-                await Task.WhenAll(output, errors, process.WaitForExitAsync(timeoutSource.Token))
-                    .WaitAsync(timeoutSource.Token);
+                var (output, errors) = await process.ReadAllTextAsync(timeoutSource.Token);
+                await process.WaitForExitAsync(timeoutSource.Token);
                 return process.ExitCode == 0
-                    ? new(Problem: null, await output)
-                    : new($"{title} failed: {ExtractError(await errors, process.ExitCode)}");
+                    ? new(Problem: null, output)
+                    : new($"{title} failed: {ExtractError(errors, process.ExitCode)}");
             }
             catch (OperationCanceledException)
             {

@@ -89,13 +89,8 @@ internal sealed record LocalServer
     {
         try
         {
-            using var probe = Process.Start(new ProcessStartInfo(
-                "setpriv",
-                ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"])
-            { RedirectStandardError = true })!;
-            probe.StandardError.ReadToEnd();
-            probe.WaitForExit();
-            return probe.ExitCode == 0;
+            string[] arguments = ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"];
+            return Process.RunAndCaptureText("setpriv", arguments).ExitStatus.ExitCode == 0;
         }
         catch (Win32Exception)
         {

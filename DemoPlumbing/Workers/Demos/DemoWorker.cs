@@ -9,8 +9,6 @@ namespace AspireElection.Workers.Demos;
 /// <summary>A worker of the file demo: another instance of this application, running as a child process.</summary>
 internal sealed class DemoWorker : IDisposable
 {
-    private const int SigTerm = 15;
-
     private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Process _process;
@@ -86,7 +84,7 @@ internal sealed class DemoWorker : IDisposable
         if (OperatingSystem.IsWindows())
             _process.StandardInput.Close();
         else
-            _ = Kill(_process.Id, SigTerm);
+            _process.Signal(PosixSignal.SIGTERM);
     }
 
     /// <summary>
@@ -135,8 +133,4 @@ internal sealed class DemoWorker : IDisposable
 
     private static DateTimeOffset ParseTimestamp(string line) =>
         DateTimeOffset.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Kill(int process, int signal);
 }

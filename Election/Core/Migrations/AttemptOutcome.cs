@@ -1,7 +1,7 @@
 namespace AspireElection.Migrations;
 
 /// <summary>How a <see cref="MigrationAttempt"/> ended.</summary>
-internal abstract record AttemptOutcome
+internal closed record AttemptOutcome
 {
     /// <summary>The steps succeeded on this node, or another node's run made them unnecessary.</summary>
     public sealed record Succeeded(MigrationState Reached) : AttemptOutcome;

@@ -1,7 +1,7 @@
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>The result of an attempt to acquire a lease.</summary>
-internal abstract record AcquireResult
+internal closed record AcquireResult
 {
     /// <summary>
     /// The lease was acquired. <paramref name="PreviousTermReleased"/> is whether the previous term was released,

@@ -4,7 +4,7 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// An event that the Raft state machine reports to its caller alongside messages and log entries, in order of
 /// occurrence.
 /// </summary>
-internal abstract record RaftEvent;
+internal closed record RaftEvent;
 
 /// <summary>This peer holds the lease: it won the term, and the term's first entry is committed.</summary>
 /// <param name="Term">The term, which is the fencing token.</param>

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// The sender's term, or the proposed term in a <see cref="PreVoteRequest"/> and in a granted
 /// <see cref="PreVoteResponse"/>.
 /// </param>
-internal abstract record RaftMessage(string From, string To, long Term)
+internal closed record RaftMessage(string From, string To, long Term)
 {
     /// <summary>
     /// The priority of the candidacy waiting at the sender; null if there is none or the sender is not a voter.

@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.Protocol;
 namespace AspireElection.Stores.Quorum.Wire;
 
 /// <summary>A message on a peer connection. Its first byte identifies the type.</summary>
-internal abstract record PeerMessage
+internal closed record PeerMessage
 {
     private enum Kind : byte
     {

@@ -108,7 +108,6 @@ internal static class RaftMessages
         TimeoutNow => Kind.TimeoutNow,
         LeaseReleased => Kind.LeaseReleased,
         CandidacyChanged => Kind.CandidacyChanged,
-        _ => throw new ArgumentOutOfRangeException(nameof(message), message, null),
     };
 
     private static void WriteAppend(BinaryWriter writer, AppendEntries message)

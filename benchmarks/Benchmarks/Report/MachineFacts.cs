@@ -68,9 +68,7 @@ internal static class MachineFacts
             RedirectStandardError = true,
             WorkingDirectory = Folders.Root,
         };
-        using var git = Process.Start(start)!;
-        var output = git.StandardOutput.ReadToEnd().Trim();
-        git.WaitForExit();
-        return git.ExitCode == 0 ? output : string.Empty;
+        var git = Process.RunAndCaptureText(start);
+        return git.ExitStatus.ExitCode == 0 ? git.StandardOutput.Trim() : string.Empty;
     }
 }

@@ -35,10 +35,9 @@ internal static class Command
         using var timeout = new CancellationTokenSource(s_timeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(timeout.Token);
-            var errors = process.StandardError.ReadToEndAsync(timeout.Token);
+            var (output, errors) = await process.ReadAllTextAsync(timeout.Token);
             await process.WaitForExitAsync(timeout.Token);
-            return (process.ExitCode, await output, await errors);
+            return (process.ExitCode, output, errors);
         }
         finally
         {

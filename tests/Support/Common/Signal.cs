@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AspireElection.Tests;
 
-/// <summary>Sends Linux signals, for which .NET has no API.</summary>
+/// <summary>Sends Linux signals, including SIGSTOP, for which .NET has no name.</summary>
 internal static class Signal
 {
     public const int Kill = 9;
