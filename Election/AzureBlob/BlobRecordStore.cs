@@ -86,8 +86,7 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
 
     private HttpMessage CreateMessage(RequestMethod method, string path)
     {
-        var message = _pipeline.CreateMessage();
-        message.ResponseClassifier = Classifier.Instance;
+        var message = _pipeline.CreateMessage(ClassifierPolicy.Context);
         message.Request.Method = method;
         message.Request.Uri.Reset(new Uri($"{_address}{path}{container.Uri.Query}"));
         message.Request.Headers.Add("x-ms-version", ApiVersion);
@@ -131,6 +130,21 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
         public override bool IsRetriableResponse(HttpMessage message) => false;
 
         public override bool IsRetriable(HttpMessage message, Exception exception) => false;
+    }
+
+    /// <summary>Sets the classifier after the client's per-call policies, one of which would add its retries.</summary>
+    private sealed class ClassifierPolicy : HttpPipelineSynchronousPolicy
+    {
+        public static readonly RequestContext Context = CreateContext();
+
+        public override void OnSendingRequest(HttpMessage message) => message.ResponseClassifier = Classifier.Instance;
+
+        private static RequestContext CreateContext()
+        {
+            var context = new RequestContext();
+            context.AddPolicy(new ClassifierPolicy(), HttpPipelinePosition.PerRetry);
+            return context;
+        }
     }
 
     /// <summary>The SDK exposes a client's pipeline only to derived classes.</summary>
