@@ -1,7 +1,9 @@
 using AspireElection.Caching;
 using AspireElection.Hosting;
+using Autofac.Extensions.DependencyInjection;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.EntityFrameworkCore;
 
@@ -28,6 +30,21 @@ public sealed class ContextCycleTests
             () => starting.WaitAsync(TimeSpan.FromSeconds(30)));
 
         Assert.StartsWith("A circular dependency was detected", error.Message);
+    }
+
+    [Fact]
+    public void A_context_that_needs_its_own_election_is_an_error_under_Autofac_too()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.ConfigureContainer(new AutofacServiceProviderFactory());
+        AddContext(
+            builder.AddElection("shop").UseDbContext<ShopContext>(),
+            services => services.GetRequiredService<ILeaderElection>());
+        using var host = builder.Build();
+
+        var error = Assert.ThrowsAny<Exception>(() => host.GetElection("shop"));
+
+        Assert.Contains("Inject IServiceProvider", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
