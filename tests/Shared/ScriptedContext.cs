@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Tests.EntityFrameworkCore;
 
 /// <summary>A context whose first migration creates two equal prices, and whose second is supplied by a test.</summary>
+/// <remarks>Each project compiles it, because <c>IMigrationsAssembly</c> differs between EF Core 10 and 11.</remarks>
 internal sealed class ScriptedContext(DbContextOptions<ScriptedContext> options, Action<MigrationBuilder> change)
     : DbContext(options)
 {
@@ -56,6 +57,8 @@ internal sealed class ScriptedContext(DbContextOptions<ScriptedContext> options,
                 .ToDictionary(type => type.GetCustomAttribute<MigrationAttribute>()!.Id, type => type.GetTypeInfo());
 
         public string FindMigrationId(string nameOrId) => nameOrId;
+
+        public void AddMigrations(Assembly additionalAssembly) => throw new NotSupportedException();
 
         public Migration CreateMigration(TypeInfo migrationClass, string activeProvider) =>
             migrationClass == typeof(ApplyChange) ? new ApplyChange(_change) : new CreatePrices();

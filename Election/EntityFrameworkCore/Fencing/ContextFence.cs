@@ -96,8 +96,12 @@ internal static class ContextFence
             }
 
             await table.FenceAsync(null, term, cancellationToken);
-            if (Providers.IsPostgres(database))
-                AmbientTransactionCheck.Watch(system, database.GetDbConnection());
+            if (!Providers.IsPostgres(database))
+                return;
+
+            AmbientTransactionCheck.Watch(system, database.GetDbConnection());
+            if (table.LimitIdleTime is { } statement)
+                AmbientIdleLimit.Keep(system, statement);
         }
         catch (Exception exception)
         {

@@ -117,9 +117,10 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
 
     private static void OnExecuting(DbContextEventData data)
     {
-        if (data is CommandEventData { CommandSource: CommandSource.SaveChanges } save &&
-            Find(data.Context) is { ChangesSession: true })
-            ContextCommands.RemoveAutocommit(save.Command, data.Context!);
+        var executing = (CommandEventData)data;
+        AmbientIdleLimit.OnExecuting(executing);
+        if (executing.CommandSource == CommandSource.SaveChanges && Find(data.Context) is { ChangesSession: true })
+            ContextCommands.RemoveAutocommit(executing.Command, data.Context!);
     }
 
     private static void OnFailed(DbContextEventData data)

@@ -35,7 +35,8 @@ internal sealed class FenceTable
     /// <inheritdoc cref="Dialect.RefusesAfterAmbientEnd"/>
     public bool CanFenceAmbientTransaction => _dialect.RefusesAfterAmbientEnd(_connection);
 
-    private string? LimitIdleTime =>
+    /// <summary>The statement that sets the idle timeout, or null if there is none.</summary>
+    public string? LimitIdleTime =>
         _idleTimeout == Timeout.InfiniteTimeSpan ? null : _dialect.LimitIdleTime(_idleTimeout);
 
     /// <summary>Whether an exception is one of those with which drivers report a closed connection.</summary>

@@ -19,6 +19,8 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
     public async Task An_ambient_transaction_commits_after_a_rollback_to_a_savepoint(bool keepsConnectionOpen)
     {
         await using var db = CreateContext();
+        // Npgsql's reset of a reopened connection fails in an aborted transaction, with or without a fence.
+        db.Database.SetConnectionString($"{postgres.ConnectionString};No Reset On Close=true");
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
             await (keepsConnectionOpen ? db.Database.OpenConnectionAsync() : Task.CompletedTask);
@@ -31,6 +33,28 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
         }
 
         Assert.Equal("1", await ReadAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_ambient_transaction_keeps_its_idle_timeout_when_a_connection_is_reopened(bool isSameContext)
+    {
+        await using var db = CreateContext();
+        await using var other = CreateContext();
+        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            await db.Database.FenceAsync(Old, new SqlFenceOptions { IdleTimeout = TimeSpan.FromMinutes(7) });
+
+            Assert.Equal("7min", await ReadTimeoutAsync(isSameContext ? db : other));
+            Assert.Equal("7min", await ReadTimeoutAsync(isSameContext ? db : other));
+        }
+
+        Assert.Equal("0", await ReadTimeoutAsync(db));
+
+        static Task<string> ReadTimeoutAsync(DbContext context) => context.Database
+            .SqlQuery<string>($"SELECT current_setting('idle_in_transaction_session_timeout') AS \"Value\"")
+            .SingleAsync();
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using AspireElection.Hosting;
 using AspireElection.Migrations;
 using AspireElection.Stores.InProcess;
@@ -133,6 +134,8 @@ public sealed class PostgresMigrationTests(PostgresServer postgres) : IClassFixt
         var statements = spans.Where(span => span.Recorded && span.Parent?.DisplayName == "migrate NotAtomic")
             .Select(span => span.GetTagItem("db.query.text")).ToList();
         Assert.Contains(RecordTimeout, string.Join('\n', statements), StringComparison.Ordinal);
+        // The provider's own statements create its history table.
+        statements.RemoveAll(text => Regex.IsMatch($"{text}", @"^(DO \$EFHistory|SELECT pg_catalog.to_regclass)"));
         Assert.DoesNotMatch("SAVEPOINT|SET |pg_", string.Join('\n', statements));
     }
 

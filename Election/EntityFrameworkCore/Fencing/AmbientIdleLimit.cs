@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using System.Data;
+using System.Data.Common;
+using System.Transactions;
+using AspireElection.Stores.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+
+namespace AspireElection.Fencing;
+
+/// <summary>
+/// Keeps the idle timeout of a fenced ambient transaction on PostgreSQL. EF Core closes its connection between
+/// commands, and Npgsql 11 then resets the session's settings, although the transaction continues.
+/// </summary>
+/// <param name="statement">The statement that sets the timeout.</param>
+internal sealed class AmbientIdleLimit(string statement)
+{
+    private const string AbortedTransaction = "25P02";
+
+    private static readonly ConcurrentDictionary<Transaction, AmbientIdleLimit> Active = [];
+
+    /// <summary>The connection that has stayed open since it set the timeout, or null.</summary>
+    private DbConnection? _limited;
+
+    public static void Keep(Transaction transaction, string statement)
+    {
+        Active[transaction] = new(statement);
+        transaction.TransactionCompleted += (_, _) => Active.TryRemove(transaction, out var _);
+    }
+
+    public static void OnExecuting(CommandEventData data)
+    {
+        if (Active.IsEmpty || data.Context is not { } context || !Providers.IsPostgres(context.Database))
+            return;
+
+        var transaction = ContextFence.GetSystemTransaction(context.Database);
+        if (transaction is not null && Active.TryGetValue(transaction, out var limit))
+            limit.Restore(data.Connection);
+    }
+
+    private void Restore(DbConnection connection)
+    {
+        if (connection == _limited)
+            return;
+
+        try
+        {
+            using var command = connection.CreateCommand();
+            command.CommandText = statement;
+            command.ExecuteNonQuery();
+            _limited = connection;
+            connection.StateChange += OnClosed;
+        }
+        catch (DbException exception)
+            when (exception.SqlState == AbortedTransaction && connection.State == ConnectionState.Open)
+        {
+            // The application's command fails too, unless it is a rollback to a savepoint, which restores the timeout.
+        }
+    }
+
+    private void OnClosed(object sender, StateChangeEventArgs change)
+    {
+        ((DbConnection)sender).StateChange -= OnClosed;
+        _limited = null;
+    }
+}
