@@ -62,7 +62,7 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
              cause.Contains("unknown ca", StringComparison.Ordinal)))
             return $"rejected the TLS connection ({cause}); {ClientCertificateAdvice}";
         if (Find<AuthenticationException>(failure) is { } handshake)
-            return DescribeHandshake(endpoint, handshake.Message, cause);
+            return DescribeHandshake(endpoint, handshake.GetBaseException().Message, cause);
 
         // An IOException means that the connection had been established.
         if (Find<IOException>(failure) is null && Find<SocketException>(failure) is { SocketErrorCode: var error })

@@ -85,7 +85,7 @@ internal static class KubernetesErrors
     /// </summary>
     private static string DescribeHandshake(Exception? handshake, string cause)
     {
-        var reason = (handshake as AuthenticationException)?.Message ?? "";
+        var reason = (handshake as AuthenticationException)?.GetBaseException().Message ?? "";
         if (IsClientCertificateAlert(cause))
             return $"rejected the TLS connection ({cause}); check the client certificate in the kubeconfig";
         if (Contains(reason, "NameMismatch"))
