@@ -55,13 +55,16 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
         };
     }
 
-    /// <summary>The Aspire dashboard hides a property behind "Show all properties" unless it is highlighted.</summary>
     private ResourcePropertySnapshot[] Properties() =>
     [
-        new(Election.RoleProperty, Role) { DisplayName = Election.Label("Role"), IsHighlighted = true },
-        new(Election.TermProperty, Term) { DisplayName = Election.Label("Term"), IsHighlighted = true },
-        new(Election.JobsProperty, Jobs ?? "") { DisplayName = Election.Label("Jobs"), IsHighlighted = true },
+        Prominent(Election.RoleProperty, "Role", Role),
+        Prominent(Election.TermProperty, "Term", Term),
+        Prominent(Election.JobsProperty, "Jobs", Jobs ?? ""),
     ];
+
+    /// <summary>The Aspire dashboard hides a property unless it is highlighted, and among the first ten.</summary>
+    private ResourcePropertySnapshot Prominent(string name, string label, string value) =>
+        new(name, value) { DisplayName = Election.Label(label), IsHighlighted = true, SortOrder = 0 };
 
     private UrlSnapshot Link() => new(Name: null, Url!, IsInternal: false)
     {

@@ -20,8 +20,7 @@ public sealed class AspireAdminLinkTests(AspireRun run)
         await FollowAsync(aspire, "dashboard", "Election", admin);
         await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
 
-        await AspireRun.RowOf(aspire, "dashboard").GetByTitle("Actions").ClickAsync();
-        await AspireRun.ClickCommandAsync(aspire, "Restart");
+        await AspireRun.ClickCommandAsync(aspire, "dashboard", "Restart");
 
         await AspireRun.Expect(admin.GetByText("Open the newest dashboard-admin: link")).ToBeVisibleAsync();
         await admin.GotoAsync(used);

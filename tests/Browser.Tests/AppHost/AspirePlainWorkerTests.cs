@@ -19,12 +19,10 @@ public sealed class AspirePlainWorkerTests
             var login = new Uri(await LoginLinkAsync(host));
             await page.GotoAsync(login.AbsoluteUri);
 
-            var leader = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "shop: leader" });
-            await leader.WaitForAsync();
-            var name = (await leader.InnerTextAsync()).Contains("plain-1", StringComparison.Ordinal)
-                ? "plain-1"
-                : "plain-2";
-            await page.GotoAsync(new Uri(login, $"/?resource={name}").AbsoluteUri);
+            var leader = page.Locator(".resource-row").Filter(new() { HasText = "shop: leader" });
+            var name = await leader.GetAttributeAsync("data-resource-name");
+            await AspireRun.Expect(AspireRun.RowOf(page, "shop")).ToContainTextAsync($"{name} leads");
+            await page.GotoAsync(new Uri(login, $"/resources/{name}").AbsoluteUri);
             await AspireRun.Expect(page.GetByText("Role (shop)").First).ToBeVisibleAsync();
             await AspireRun.Expect(page.GetByText("Term (shop)").First).ToBeVisibleAsync();
 
@@ -46,15 +44,13 @@ public sealed class AspirePlainWorkerTests
     {
         await File.WriteAllTextAsync(fault, "");
         await page.GotoAsync(new Uri(dashboard, "/").AbsoluteUri);
-        var row = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "0 2 1 1 *" });
-        await row.GetByLabel("Run now").First.ClickAsync();
+        var row = AspireRun.RowOf(page, "report");
+        await row.GetByRole(AriaRole.Button, new() { Name = "Run now" }).ClickAsync();
         await AspireRun.Expect(row).ToContainTextAsync("Failed");
         await AspireRun.Expect(row).ToContainTextAsync("The <b>report</b> server is down.");
 
         File.Delete(fault);
-        // Aspire disables a button for a second after its command, which Playwright does not see on a custom element.
-        await AspireRun.Expect(row.Locator("[aria-label='Run now'][disabled]")).ToHaveCountAsync(0);
-        await row.GetByLabel("Run now").First.ClickAsync();
+        await row.GetByRole(AriaRole.Button, new() { Name = "Run now" }).ClickAsync();
         await AspireRun.Expect(row).ToContainTextAsync("Scheduled");
         await page.GotoAsync(new Uri(dashboard, "/consolelogs/resource/report").AbsoluteUri);
         await AspireRun.Expect(page.GetByText("failed on plain-")).ToHaveCountAsync(1);
