@@ -18,12 +18,12 @@ public sealed class NewestDependencyTests(PackageFeed feed)
         InspectAsync(["references", .. Assemblies]);
 
     /// <summary>
-    /// The count proves that the members were discovered: 15 of Npgsql, 9 of the Redis client, 1 of EF Core, and the 7
-    /// public members through which types are reloaded.
+    /// The count proves that the members were discovered: 15 of Npgsql, 9 of the Redis client, 1 of EF Core, 4 of .NET,
+    /// and the 8 public members that <c>Core</c> finds by name.
     /// </summary>
     [Fact]
     public async Task All_non_public_members_that_the_packages_use_exist() =>
-        Assert.Equal("32", await InspectAsync(["non-public", .. Assemblies]));
+        Assert.Equal("37", await InspectAsync(["non-public", .. Assemblies]));
 
     [Fact]
     public Task The_members_that_the_packages_find_by_reflection_exist() => InspectAsync("reflection");
