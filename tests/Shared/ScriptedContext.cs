@@ -58,6 +58,7 @@ internal sealed class ScriptedContext(DbContextOptions<ScriptedContext> options,
 
         public string FindMigrationId(string nameOrId) => nameOrId;
 
+        // EF Core 11 requires this member, which these tests never reach.
         public void AddMigrations(Assembly additionalAssembly) => throw new NotSupportedException();
 
         public Migration CreateMigration(TypeInfo migrationClass, string activeProvider) =>
