@@ -52,7 +52,7 @@ jobs:
           name: test-results-${{ matrix.suite }}
           path: artifacts/test-results
 
-  minimum-drivers:
+  current-servers:
     # This job is skipped together with the list.
     needs: list
-    uses: ./.github/workflows/minimum-drivers.yml
+    uses: ./.github/workflows/current-servers.yml

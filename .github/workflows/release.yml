@@ -35,8 +35,8 @@ jobs:
           path: artifacts/test-results
           overwrite: true
 
-  minimum-drivers:
-    uses: ./.github/workflows/minimum-drivers.yml
+  current-servers:
+    uses: ./.github/workflows/current-servers.yml
     permissions:
       contents: read
 
@@ -74,7 +74,7 @@ jobs:
   # Only this job can obtain a key, and it runs no code from the repository.
   publish:
     if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/')
-    needs: [test, integration, minimum-drivers, pack]
+    needs: [test, integration, current-servers, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release

@@ -60,7 +60,7 @@ public sealed class ReleaseTests
         var jobs = s_release["jobs"];
         Assert.Equal("./.github/workflows/ci.yml", (string?)jobs["test"]["uses"]);
         Assert.Contains("workflow_call", Keys(Workflow("ci.yml")["on"]));
-        Assert.Equal(["test", "integration", "minimum-drivers", "pack"], Scalars(jobs["publish"]["needs"]));
+        Assert.Equal(["test", "integration", "current-servers", "pack"], Scalars(jobs["publish"]["needs"]));
         var suites = string.Join(' ', Scalars(jobs["integration"]["strategy"]["matrix"]["suite"]));
         var script = File.ReadAllText(Path.Combine(SourceFolder.Root, "test"));
         Assert.Contains($"$(shards_of {suites})", script, StringComparison.Ordinal);

@@ -133,7 +133,7 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
             new(s_blob, (election, text) => election.UseAzureBlob(o => o.ConnectionString = text)),
     };
 
-    public static TheoryData<string> Ways => [.. s_ways.Keys.Select(CreateRow)];
+    public static TheoryData<string> Ways => [.. s_ways.Keys];
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -196,15 +196,6 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
             .Replace("PORT", $"{refusing.Port}", StringComparison.Ordinal)
             .Replace("LIVE", $"{server.Port}", StringComparison.Ordinal);
         return await ObservedApplication.RunAsync(text, election => way.Register(election, text), way.Job);
-    }
-
-    private static TheoryDataRow<string> CreateRow(string way)
-    {
-        var row = new TheoryDataRow<string>(way);
-        if (way.StartsWith("EF Core", StringComparison.Ordinal))
-            row.Traits[DriverTrait.Name] = [DriverTrait.Current];
-
-        return row;
     }
 
     private static bool IsMetricOfClient(string line) =>

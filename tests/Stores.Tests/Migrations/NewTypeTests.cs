@@ -24,8 +24,8 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
     [InlineData("data source", "127.0.0.1")]
     [InlineData("data source", "127.0.0.1,localhost")]
     [InlineData("keyed data source", "127.0.0.1")]
-    [InlineData("context", "127.0.0.1", Traits = [DriverTrait.Name, DriverTrait.Current])]
-    [InlineData("context", "127.0.0.1,localhost", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData("context", "127.0.0.1")]
+    [InlineData("context", "127.0.0.1,localhost")]
     public async Task The_next_step_and_a_replica_that_waits_can_use_a_new_type(string registration, string hosts)
     {
         await using var migrators = await ConnectAsync(hosts);

@@ -19,7 +19,6 @@ using Npgsql;
 namespace AspireElection.Tests.Migrations;
 
 /// <summary>The settings under which a context migrates on PostgreSQL.</summary>
-[Trait(DriverTrait.Name, DriverTrait.Current)]
 public sealed class PostgresMigrationTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime
 {
     private const string RecordTimeout = "INSERT INTO seen SELECT current_setting('lock_timeout')";

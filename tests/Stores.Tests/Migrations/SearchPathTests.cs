@@ -21,7 +21,7 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     private readonly string _database = $"shop_{Guid.NewGuid():N}";
 
     [Theory]
-    [InlineData(true, "acme,public", "acme", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(true, "acme,public", "acme")]
     [InlineData(false, "acme", null)]
     public async Task A_tenant_without_tables_is_refused_and_the_remedy_migrates_it(
         bool usesContext, string correctedPath, string? schema)
@@ -42,7 +42,7 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     }
 
     [Theory]
-    [InlineData(true, Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(true)]
     [InlineData(false)]
     public async Task An_empty_schema_that_is_named_after_the_user_is_no_tenant(bool usesContext)
     {
@@ -55,8 +55,8 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     }
 
     [Theory]
-    [InlineData(true, "sales", Traits = [DriverTrait.Name, DriverTrait.Current])]
-    [InlineData(true, "stock", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(true, "sales")]
+    [InlineData(true, "stock")]
     [InlineData(false, "sales")]
     [InlineData(false, "stock")]
     public async Task A_deployment_restarts_if_it_has_created_its_first_schema_or_has_tables_there(
@@ -69,7 +69,6 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     }
 
     [Fact]
-    [Trait(DriverTrait.Name, DriverTrait.Current)]
     public async Task EF_Core_does_not_start_a_second_history_in_a_schema_that_is_newer_than_the_first_history()
     {
         await StartAsync(usesContext: true, searchPath: null);

@@ -26,7 +26,7 @@ public sealed class StartDuringOutageTests(PostgresServer postgres) : IClassFixt
     }
 
     [Theory]
-    [InlineData(true, Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(true)]
     [InlineData(false)]
     public async Task A_replica_starts_while_its_database_refuses_connections(bool usesContext)
     {
@@ -37,7 +37,7 @@ public sealed class StartDuringOutageTests(PostgresServer postgres) : IClassFixt
     }
 
     [Theory]
-    [InlineData(true, "\"__EFMigrationsHistory\"", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData(true, "\"__EFMigrationsHistory\"")]
     [InlineData(false, "applied_migrations")]
     public async Task A_dropped_database_is_migrated_before_the_host_starts(bool usesContext, string history)
     {

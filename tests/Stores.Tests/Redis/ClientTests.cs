@@ -14,7 +14,6 @@ public sealed class ClientTests(RedisServer server) : RedisTests(server)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait(DriverTrait.Name, DriverTrait.Current)]
     public async Task A_connection_group_is_refused(bool isWrapped)
     {
         await using var group = await ConnectionMultiplexer.ConnectGroupAsync([new(Server.ConnectionString, "east")]);

@@ -86,7 +86,6 @@ public sealed class MovingPrimaryTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    [Trait(DriverTrait.Name, DriverTrait.Current)]
     public async Task A_waiting_follower_moves_a_subscription_that_shares_its_command_connection()
     {
         await Acquire(Store(await ConnectToAddressAsync()), CreateCandidacy("node-1"));

@@ -39,7 +39,7 @@ public sealed class TlsTests(RedisServer server) : RedisTests(server)
     }
 
     [Theory]
-    [InlineData("node-2.example:6380", "node-2.example", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData("node-2.example:6380", "node-2.example")]
     [InlineData("192.0.2.1:6380", "seed.example")]
     public void A_discovered_node_needs_a_certificate_for_its_own_name_or_else_the_seeds(string node, string expected)
     {

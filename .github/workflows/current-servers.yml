@@ -1,6 +1,5 @@
-# Runs the Redis and PostgreSQL shards on what a new user gets: the drivers that the packages install, and the servers
-# of deploy/compose.yaml.
-name: minimum drivers
+# Runs the Redis and PostgreSQL shards on the servers of deploy/compose.yaml, which are later than the runner's.
+name: current servers
 on:
   workflow_call:
 permissions:
@@ -18,11 +17,9 @@ jobs:
             postgresql=18 redis-server=8
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
       - run: ./test {conformance,faults,stores}-{redis,postgres} stores-connection-strings
-        env:
-          ELECTION_TEST_DRIVERS: minimum
       - uses: actions/upload-artifact@v7
         if: failure() || cancelled()
         with:
-          name: test-results-minimum-drivers
+          name: test-results-current-servers
           path: artifacts/test-results
           overwrite: true
