@@ -17,7 +17,7 @@ jobs:
     outputs:
       suites: ${{ steps.list.outputs.suites }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       # The suite sqlserver needs a server, which ci.yml provides.
       - id: list
         run: |
@@ -35,7 +35,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # The rolling-update tests build the previous release from the history.
           fetch-depth: 0

@@ -16,9 +16,9 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/set-up-dotnet
-      - run: dotnet test --logger trx --results-directory artifacts/test-results
+      - run: dotnet test --report-xunit-trx --results-directory artifacts/test-results
       - uses: actions/upload-artifact@v7
         if: failure() || cancelled()
         with:
@@ -30,7 +30,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # The rolling-update tests build the previous release from the history.
           fetch-depth: 0
@@ -53,7 +53,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/set-up-dotnet
       - name: Start SQL Server and create a database
         env:

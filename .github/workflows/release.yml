@@ -22,7 +22,7 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # The rolling-update tests build the previous release from the history.
           fetch-depth: 0
@@ -46,7 +46,7 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # MinVer reads the version from the tags.
           fetch-depth: 0
@@ -84,7 +84,7 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           name: packages
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
       - run: dotnet new globaljson --sdk-version 11.0.100 --roll-forward latestFeature

@@ -34,10 +34,12 @@ public sealed class TestProjectTests
     {
         var isDeclared = project.Descendants("IsTestProject").Any(property => property.Value == "true");
         var packages = project.Descendants("PackageReference").Select(package => package.Attribute("Include")?.Value);
-        return isDeclared || packages.Contains("Microsoft.NET.Test.Sdk");
+        return isDeclared || packages.Contains("xunit.v3");
     }
 
-    /// <summary>Whether the solution builds the project, and both <c>dotnet test</c> and a shard run it.</summary>
+    /// <summary>
+    /// Whether the solution builds the project, a shard runs it, and <c>dotnet test</c> runs any quick tests in it.
+    /// </summary>
     private static bool IsRunDirectly(string folder)
     {
         var isInSolution = Read("AspireElection.sln").Replace('\\', '/')
@@ -48,9 +50,10 @@ public sealed class TestProjectTests
             .Select(row => row[3])
             .ToList();
         var hasQuickTests = suites.Exists(suite => suite is "logic" or "smoke");
-        var pattern = hasQuickTests ? $"{folder}/*.csproj" : "tests/*.Tests/*.csproj";
-        var isInDotnetTest = Read("Directory.Solution.targets").Contains(pattern, StringComparison.Ordinal);
-        return isInSolution && isInDotnetTest && suites.Count > 0;
+        var isInDotnetTest =
+            Read("Directory.Solution.targets").Contains($"{folder}/*.csproj", StringComparison.Ordinal) &&
+            Read($"{folder}/{Path.GetFileName(folder)}.csproj").Contains("QuickTests.props", StringComparison.Ordinal);
+        return isInSolution && suites.Count > 0 && isInDotnetTest == hasQuickTests;
     }
 
     /// <summary>Whether a test of the packaging suite names the project, in order to start it as a process.</summary>

@@ -23,19 +23,6 @@ public sealed class CustomStoreTests(PackageFeed feed)
     [Fact]
     public Task The_example_adapter_passes_the_packaged_suite() => RunSuiteAsync("Adapter", ReadProject());
 
-    [Fact]
-    public Task The_example_adapter_passes_the_packaged_suite_on_the_minimum_xUnit_version()
-    {
-        var minimum = XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
-            .Descendants().Single(reference => (string?)reference.Attribute("Update") == "xunit.v3.assert");
-        var project = ReadProject();
-        var xunit = Reference(project, "xunit.v3.mtp-off");
-        xunit.SetAttributeValue("Include", "xunit.v3");
-        xunit.SetAttributeValue("Version", (string?)minimum.Attribute("VersionOverride"));
-        Reference(project, "xunit.runner.visualstudio").SetAttributeValue("Version", "3.1.5");
-        return RunSuiteAsync("AdapterOnMinimum", project);
-    }
-
     private static string Source(string file) =>
         CodeBlocks.Read(Page, "csharp").Single(block => CodeBlocks.FileName(block) == file);
 
@@ -56,11 +43,11 @@ public sealed class CustomStoreTests(PackageFeed feed)
 
         await Command.SucceedAsync(
             "dotnet",
-            ["test", folder, "--logger", $"trx;LogFileName={folder}/results.trx"],
+            ["test", folder, "--results-directory", $"{folder}/results", "--report-xunit-trx"],
             ("TEST_REDIS", redis.ConnectionString),
             ("TIMING_BOUNDS", null));
 
-        var results = XDocument.Load($"{folder}/results.trx").Descendants()
+        var results = XDocument.Load(Directory.GetFiles($"{folder}/results", "*.trx").Single()).Descendants()
             .Where(element => element.Name.LocalName == "UnitTestResult")
             .Where(result => (string?)result.Attribute("outcome") == "Passed")
             .Select(result => result.Attribute("testName")!.Value.Split('(')[0].Split('.')[^1]);

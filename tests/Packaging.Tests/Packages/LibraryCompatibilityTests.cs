@@ -10,14 +10,11 @@ public sealed class LibraryCompatibilityTests
     [Fact]
     public Task Quartz_3_behaves_as_documented() => RunAsync(quartz: 3);
 
-    private static async Task RunAsync(int quartz)
-    {
-        var output = await Command.SucceedAsync(
+    /// <summary>The command fails if it finds no test. With these variables, it leaves no build server.</summary>
+    private static Task<string> RunAsync(int quartz) =>
+        Command.SucceedAsync(
             "dotnet",
-            ["test", "tests/Libraries", "-c", Command.Configuration, $"-p:Quartz={quartz}", "--disable-build-servers"],
-            ("DOTNET_CLI_UI_LANGUAGE", "en"));
-
-        // The command also succeeds if it finds no test.
-        Assert.Matches(@"Passed! +- Failed: +0, Passed: +[1-9]\d*, Skipped: +0,", output);
-    }
+            ["test", "tests/Libraries", "-c", Command.Configuration, $"-p:Quartz={quartz}", "--fail-skips", "on"],
+            ("MSBUILDDISABLENODEREUSE", "1"),
+            ("UseSharedCompilation", "false"));
 }
