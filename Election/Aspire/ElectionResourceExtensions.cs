@@ -30,13 +30,14 @@ public static class ElectionResourceExtensions
     /// The resource that stores the election. The project receives its connection string and waits for it. Default:
     /// null, for a project that needs no store resource or already references it.
     /// </param>
+    [AspireExportIgnore(Reason = "The generic overload covers projects.")]
     public static IResourceBuilder<ProjectResource> WithElection(
         this IResourceBuilder<ProjectResource> project,
         string election,
         IResourceBuilder<IResourceWithConnectionString>? store = null) =>
         project.WithElection<ProjectResource>(election, store);
 
-    /// <summary>Configures the replicas of a resource, such as an Aspire 17 project, to elect a leader:
+    /// <summary>Configures the replicas of a resource, such as a .NET project, to elect a leader:
     /// <c>builder.AddDotnetProject("api", "../Api/Api.csproj").WithReplicas(3).WithElection("shop", redis)</c>.
     /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
     /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations.</summary>
@@ -45,6 +46,8 @@ public static class ElectionResourceExtensions
     /// once for each of its elections. In publish mode, and for a container, which cannot reach the AppHost's loopback
     /// port, it only adds the reference to the store.
     /// </remarks>
+    /// <ats-summary>Configures the replicas of a .NET application to elect a leader. The Aspire dashboard shows the
+    /// role of each replica, and a row with commands for each job.</ats-summary>
     /// <typeparam name="T">The type of the resource.</typeparam>
     /// <param name="project">The project, executable or container that runs the application.</param>
     /// <param name="election">The name of the election.</param>
@@ -52,6 +55,7 @@ public static class ElectionResourceExtensions
     /// The resource that stores the election. The application receives its connection string and waits for it.
     /// Default: null, for an application that needs no store resource or already references it.
     /// </param>
+    [AspireExport]
     public static IResourceBuilder<T> WithElection<T>(
         this IResourceBuilder<T> project,
         string election,

@@ -240,10 +240,6 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             DeadConnectionTimeout?.Restore(type);
             return response;
         }
-        catch (Exception exception) when (RedisErrors.IsDropped(exception, cancellationToken))
-        {
-            throw RedisErrors.ForDropped(connection);
-        }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
             if (exception is TimeoutException)
@@ -291,8 +287,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
             var result = await response;
             onLateResponse?.Invoke(result);
         }
-        catch (Exception exception) when (RedisErrors.IsClientError(exception) || RedisErrors.IsDropped(exception)
-            || exception is StoreUnavailableException)
+        catch (Exception exception)
+            when (RedisErrors.IsClientError(exception) || exception is StoreUnavailableException)
         {
             // The caller has stopped waiting. Either the request was not applied, or its effect ends with its lease or
             // connection.

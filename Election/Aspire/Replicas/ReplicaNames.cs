@@ -27,6 +27,7 @@ internal static partial class ReplicaNames
     private static bool s_hasLoggedFallback;
 
     /// <summary>Gives each replica a name that serves as both resource name and default node ID.</summary>
+    [AspireExportIgnore(Reason = "It is a part of WithElection.")]
     public static IResourceBuilder<T> WithNamedReplicas<T>(this IResourceBuilder<T> project)
         where T : IResourceWithEnvironment
     {

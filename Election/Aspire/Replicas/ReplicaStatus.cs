@@ -8,10 +8,10 @@ namespace AspireElection.Resources;
 internal sealed record ReplicaStatus(DisplayedElection Election, string Role, string Term, string? Url)
 {
     /// <summary>
-    /// Sorts a role before the project's endpoints unless it would hide them, and distinguishes it from the URLs that
-    /// the application has added.
+    /// Sorts a role after the project's endpoints, because the Aspire dashboard shows only one URL, and distinguishes
+    /// it from the URLs that the application has added.
     /// </summary>
-    private static readonly int RoleSortOrder = DashboardLayout.IsCompact ? -7919 : 7919;
+    private const int RoleSortOrder = -7919;
 
     /// <summary>What the resource list shows besides the role, or null.</summary>
     public string? Detail { get; init; }

@@ -6,6 +6,7 @@ namespace AspireElection.Resources;
 internal static class WorkerCommands
 {
     /// <summary>Adds the commands of all the project's elections. Existing ones are replaced.</summary>
+    [AspireExportIgnore(Reason = "It is a part of WithElection.")]
     public static void AddCommands<T>(this IResourceBuilder<T> project, ProjectElections elections)
         where T : IResource
     {

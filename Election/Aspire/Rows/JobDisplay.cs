@@ -18,14 +18,17 @@ internal static class JobDisplay
         var status => status,
     };
 
-    /// <summary>The column is narrow, so what needs attention comes first.</summary>
+    /// <summary>
+    /// The column is narrow, so what needs attention comes first. It includes the state, for which the Aspire dashboard
+    /// shows only a dot.
+    /// </summary>
     public static string Summary(JobReport job, string? problem, DateTimeOffset now)
     {
         var text = problem is null || job.Status == "Failed" ? job.Error ?? problem : problem;
         var next = Time(job.NextRun, job.NextRun - now < TimeSpan.FromDays(1) ? "HH:mm:ss" : "MMM d, HH:mm");
         string?[] parts =
         [
-            DashboardLayout.IsCompact ? State(job, problem) : null,
+            State(job, problem),
             text?.Length > MaxPreviewLength ? $"{text[..MaxPreviewLength]}…" : text,
             job.Detail,
             job.Schedule,

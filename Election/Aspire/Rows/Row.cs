@@ -26,7 +26,8 @@ internal sealed class Row(string name) : Resource(name)
         };
         return row.WithHealthReports(problem is null ? [] : [new("work", HealthStatus.Unhealthy, problem, null)]) with
         {
-            State = new(DashboardLayout.IsCompact && problem is not null ? KnownResourceStates.Running : state, style),
+            // The Aspire dashboard shows a gray dot for a custom state, even if the resource is unhealthy.
+            State = new(problem is null ? state : KnownResourceStates.Running, style),
             Properties =
                 [new(CustomResourceKnownProperties.Source, summary), .. details.Where(p => p.Value is not null)],
         };

@@ -6,12 +6,15 @@ namespace Aspire.Hosting;
 /// <summary>Lets a test of the whole topology control the elections of <c>WithElection</c>.</summary>
 public static class ElectionTestingExtensions
 {
+    private const string ForTests = "For tests with Aspire.Hosting.Testing, which are written in .NET.";
+
     /// <summary>Waits until a replica leads, and returns its resource name, such as <c>worker-2</c>.</summary>
     /// <param name="application">The application, which has been started.</param>
     /// <param name="election">The name of the election or, if several have that name, of its project.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ArgumentException">The application has no such election.</exception>
     /// <exception cref="TimeoutException">No replica leads within five minutes.</exception>
+    [AspireExportIgnore(Reason = ForTests)]
     public static async Task<string> WaitForLeaderAsync(
         this DistributedApplication application, string election, CancellationToken cancellationToken = default) =>
         (await ElectionDriver.Of(application, election).WaitForLeaderAsync(afterTerm: 0, cancellationToken)).Name;
@@ -27,6 +30,7 @@ public static class ElectionTestingExtensions
     /// <exception cref="ArgumentException">The application has no such election.</exception>
     /// <exception cref="TimeoutException">No replica leads or takes over within five minutes.</exception>
     /// <exception cref="InvalidOperationException">The leader lost its lease first, or did not respond.</exception>
+    [AspireExportIgnore(Reason = ForTests)]
     public static Task<string> ResignLeaderAsync(
         this DistributedApplication application, string election, CancellationToken cancellationToken = default) =>
         ElectionDriver.Of(application, election).ReplaceLeaderAsync(AppHostProtocol.Resign, cancellationToken);
@@ -42,6 +46,7 @@ public static class ElectionTestingExtensions
     /// <exception cref="ArgumentException">The application has no such election.</exception>
     /// <exception cref="TimeoutException">No replica leads or takes over within five minutes.</exception>
     /// <exception cref="InvalidOperationException">The leader lost its lease first, or did not respond.</exception>
+    [AspireExportIgnore(Reason = ForTests)]
     public static Task<string> FailLeaderAsync(
         this DistributedApplication application, string election, CancellationToken cancellationToken = default) =>
         ElectionDriver.Of(application, election).ReplaceLeaderAsync(AppHostProtocol.PauseRenewals, cancellationToken);
@@ -57,6 +62,7 @@ public static class ElectionTestingExtensions
     /// <exception cref="ArgumentException">The application has no such election or job.</exception>
     /// <exception cref="TimeoutException">The run has not ended within five minutes.</exception>
     /// <exception cref="InvalidOperationException">The job is disabled, or the store is unavailable.</exception>
+    [AspireExportIgnore(Reason = ForTests)]
     public static Task<JobRunResult> RunJobAsync(
         this DistributedApplication application,
         string election,

@@ -9,7 +9,7 @@ namespace AspireElection.Fencing;
 
 /// <summary>
 /// Keeps the idle timeout of a fenced ambient transaction on PostgreSQL. EF Core closes its connection between
-/// commands, and Npgsql 11 then resets the session's settings, although the transaction continues.
+/// commands, and Npgsql then resets the session's settings, although the transaction continues.
 /// </summary>
 /// <param name="statement">The statement that sets the timeout.</param>
 internal sealed class AmbientIdleLimit(string statement)

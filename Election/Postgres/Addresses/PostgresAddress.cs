@@ -23,13 +23,6 @@ internal static class PostgresAddress
     public static string? PoolName(NpgsqlConnectionStringBuilder settings) =>
         IsDoubtful(settings) || settings.SslPassword is not null ? Hidden : null;
 
-    /// <summary>With <c>Persist Security Info</c>, Npgsql before 10.0.2 puts the password into telemetry.</summary>
-    public static void StopPersistingPassword(NpgsqlConnectionStringBuilder settings)
-    {
-        if (settings.PersistSecurityInfo)
-            settings.Remove("Persist Security Info");
-    }
-
     /// <param name="setting">Where the string was configured, or null if the application created the source.</param>
     public static string Advice(string? setting) => setting is null
         ? "check that the connection string of the application's data source has the form " +

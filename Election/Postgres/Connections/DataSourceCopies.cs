@@ -64,12 +64,7 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
     public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(Source) is not null;
 
     /// <summary>A copy of the application's connection settings, without the password.</summary>
-    public NpgsqlConnectionStringBuilder CreateSettings()
-    {
-        var settings = new NpgsqlConnectionStringBuilder(Source.ConnectionString) { Password = null };
-        PostgresAddress.StopPersistingPassword(settings);
-        return settings;
-    }
+    public NpgsqlConnectionStringBuilder CreateSettings() => new(Source.ConnectionString) { Password = null };
 
     public async Task<NpgsqlConnection> OpenAsync(
         NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)

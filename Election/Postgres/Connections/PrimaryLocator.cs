@@ -56,9 +56,6 @@ internal sealed class PrimaryLocator : IDisposable
     {
         var settings = _copies.CreateSettings();
         (settings.Host, settings.TargetSessionAttributes, settings.Enlist) = (host, null, false);
-        // Multiplexed connections are never reset, so the application's connection initializer may rely on that.
-        settings.NoResetOnClose |= Multiplexing.IsEnabled(settings);
-        Multiplexing.Disable(settings);
         return settings;
     }
 

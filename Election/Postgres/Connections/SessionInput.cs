@@ -26,7 +26,7 @@ internal sealed class SessionInput
     private Task _arrival = Task.CompletedTask;
     private volatile bool _hasFailed;
 
-    /// <param name="connection">An open connection that is not multiplexed.</param>
+    /// <param name="connection">An open connection.</param>
     public SessionInput(NpgsqlConnection connection)
     {
         _connector = Connector?.GetValue(connection);

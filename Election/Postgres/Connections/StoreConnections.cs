@@ -48,7 +48,7 @@ internal sealed class StoreConnections : IDisposable
 
     /// <summary>
     /// Opens a session outside the application's pool. A pooled session could be lent out while it holds a lease, and
-    /// the application's keep-alive statements or multiplexing would keep the session of a stalled leader alive.
+    /// the application's keep-alive statements would keep the session of a stalled leader alive.
     /// </summary>
     /// <param name="leaseDuration">
     /// How long the connection may be idle before the operating system sends a TCP keepalive probe.

@@ -1,5 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
 using StackExchange.Redis;
+using StackExchange.Redis.Availability;
 
 namespace AspireElection.Stores.Redis;
 
@@ -22,7 +22,7 @@ internal sealed class ClientCheck(IConnectionMultiplexer connection)
     {
         // A wrapper hides the type of its multiplexer, but its databases usually do not.
         if (connection is not ConnectionMultiplexer &&
-            (IsGroup(connection) || IsGroup(connection.GetDatabase().Multiplexer)))
+            (connection is IConnectionGroup || connection.GetDatabase().Multiplexer is IConnectionGroup))
         {
             throw new StoreUnavailableException(
                 "redis: the client is a connection group (ConnectGroupAsync), in which each replica can choose " +
@@ -48,14 +48,9 @@ internal sealed class ClientCheck(IConnectionMultiplexer connection)
         else if (_lacksMembers)
         {
             candidacy.ReportLimitation(
-                "the options, certificate callbacks or slot map of this StackExchange.Redis version are " +
-                "inaccessible, so failover on disconnect and renewals during a full thread pool can fail with TLS " +
-                "or in a cluster; update AspireElection.Redis");
+                "the options or the slot map of this StackExchange.Redis version are inaccessible, so failover on " +
+                "disconnect and renewals during a full thread pool can fail with TLS or in a cluster; update " +
+                "AspireElection.Redis");
         }
     }
-
-    /// <summary>The interface is matched by name, because the oldest supported client does not have it.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "An application with a group uses the type.")]
-    private static bool IsGroup(IConnectionMultiplexer? client) =>
-        client?.GetType().GetInterfaces().Any(type => type.Name == "IConnectionGroup") == true;
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using StackExchange.Redis;
@@ -7,13 +6,11 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Reads a multiplexer's live options, certificate callbacks, slot map and Sentinel connection, which
-/// StackExchange.Redis does not expose. They are unavailable if the application wraps the multiplexer, or if a later
-/// client version renames the members.
+/// Reads a multiplexer's live options, slot map and Sentinel connection, which StackExchange.Redis does not expose.
+/// They are unavailable if the application wraps the multiplexer, or if a later client version renames the members.
 /// </summary>
 internal static class ClientInternals
 {
-    private const string PhysicalConnection = "StackExchange.Redis.PhysicalConnection, StackExchange.Redis";
     private const string SelectionStrategy = "StackExchange.Redis.ServerSelectionStrategy, StackExchange.Redis";
     private const string ServerEndPoint = "StackExchange.Redis.ServerEndPoint, StackExchange.Redis";
 
@@ -39,7 +36,7 @@ internal static class ClientInternals
     public static bool HidesSentinels(this IConnectionMultiplexer connection) =>
         connection.Sentinels() is null && connection.CopyOptions().ServiceName is { Length: > 0 };
 
-    /// <summary>Whether this version lacks a member for the options, certificate callbacks or slot map.</summary>
+    /// <summary>Whether this version lacks a member for the options or the slot map.</summary>
     public static bool LacksMembers(this ConnectionMultiplexer client)
     {
         try
@@ -47,9 +44,8 @@ internal static class ClientInternals
             if (SlotOwners(client)?.FirstOrDefault(owner => owner is not null) is { } server)
                 _ = EndPointOf(server);
 
-            var options = RawConfig(client);
-            var lacksCallbacks = options.Ssl && options.CertificateCallbacks() is null;
-            return lacksCallbacks || SlotMap is not { FieldType.IsArray: true };
+            _ = RawConfig(client);
+            return SlotMap is not { FieldType.IsArray: true };
         }
         catch (Exception exception) when (IsInaccessible(exception))
         {
@@ -80,45 +76,6 @@ internal static class ClientInternals
             : ConfigurationOptions.Parse(connection.Configuration, ignoreUnknown: true);
     }
 
-    /// <summary>
-    /// The callbacks that the options' certificate events, <c>TrustIssuer</c> or the <c>SERedis_</c> environment
-    /// variables have set; null if they are inaccessible.
-    /// </summary>
-    public static CertificateCallbacks? CertificateCallbacks(this ConfigurationOptions options)
-    {
-        try
-        {
-            var validation = ValidationCallback(options) ?? AmbientValidationCallback(null);
-            var selection = SelectionCallback(options) ?? AmbientSelectionCallback(null);
-            return new CertificateCallbacks(validation, selection);
-        }
-        catch (Exception exception) when (IsInaccessible(exception))
-        {
-            return null;
-        }
-    }
-
-    /// <summary>The name that the client expects in a server's certificate.</summary>
-    public static string TlsHost(this ConfigurationOptions options, EndPoint server)
-    {
-        // The rule depends on the version. Newer clients publish theirs, in a type that the oldest one lacks.
-        var tlsOptions = Type.GetType("StackExchange.Redis.Configuration.TlsOptions, StackExchange.Redis");
-        var constructor = tlsOptions?.GetConstructor([typeof(ConfigurationOptions)]);
-        var resolveHost = tlsOptions?.GetMethod("ResolveHost", [typeof(EndPoint)]);
-        if (constructor is not null && resolveHost is not null)
-            return (string)resolveHost.Invoke(constructor.Invoke([options]), [server])!;
-
-        if (!string.IsNullOrWhiteSpace(options.SslHost))
-            return options.SslHost;
-
-        return server switch
-        {
-            DnsEndPoint name => name.Host,
-            IPEndPoint address => address.Address.ToString(),
-            _ => "",
-        };
-    }
-
     private static object?[]? SlotOwners(ConnectionMultiplexer client) =>
         SlotMap?.GetValue(Strategy(client)) as object?[];
 
@@ -147,22 +104,4 @@ internal static class ClientInternals
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RawConfig")]
     private static extern ConfigurationOptions RawConfig(ConnectionMultiplexer client);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CertificateValidationCallback")]
-    private static extern RemoteCertificateValidationCallback? ValidationCallback(ConfigurationOptions options);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CertificateSelectionCallback")]
-    private static extern LocalCertificateSelectionCallback? SelectionCallback(ConfigurationOptions options);
-
-    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "GetAmbientIssuerCertificateCallback")]
-    private static extern RemoteCertificateValidationCallback? AmbientValidationCallback(
-        [UnsafeAccessorType(PhysicalConnection)] object? declaringType);
-
-    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "GetAmbientClientCertificateCallback")]
-    private static extern LocalCertificateSelectionCallback? AmbientSelectionCallback(
-        [UnsafeAccessorType(PhysicalConnection)] object? declaringType);
 }
-
-/// <summary>How the client validates the server's certificate and selects its own. Null means the default.</summary>
-internal sealed record CertificateCallbacks(
-    RemoteCertificateValidationCallback? Validation, LocalCertificateSelectionCallback? Selection);

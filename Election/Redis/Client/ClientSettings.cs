@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using StackExchange.Redis;
+using StackExchange.Redis.Configuration;
 
 namespace AspireElection.Stores.Redis;
 
@@ -20,17 +21,21 @@ internal sealed class ClientSettings(ConfigurationOptions options, bool isComple
     public SslStream Authenticate(Stream plain, EndPoint server)
     {
         // The default validation could accept a certificate that the application rejects, and reveal the password.
-        if (!isComplete || options.CertificateCallbacks() is not { } callbacks)
+        if (!isComplete)
         {
             throw new NotSupportedException(
                 $"the client's certificate callbacks are inaccessible; {ClientCheck.Remedy}");
         }
 
-        var host = options.TlsHost(server);
-        var secure = new SslStream(plain, leaveInnerStreamOpen: false, callbacks.Validation, callbacks.Selection);
+#pragma warning disable SER009 // Only this experimental type exposes the callbacks and the expected host name.
+        var tls = new TlsOptions(options);
+#pragma warning restore SER009
+        var host = tls.ResolveHost(server);
+        var secure = new SslStream(
+            plain, leaveInnerStreamOpen: false, tls.CertificateValidationCallback, tls.CertificateSelectionCallback);
         try
         {
-            secure.AuthenticateAsClient(options.SslClientAuthenticationOptions?.Invoke(host) ?? CreateTlsOptions(host));
+            secure.AuthenticateAsClient(tls.GetSslClientAuthenticationOptions(host) ?? CreateTlsOptions(host));
             return secure;
         }
         catch

@@ -47,10 +47,6 @@ internal static class AtomicityProbe
             if (outcome != Outcome.Inconclusive)
                 return outcome == Outcome.Isolated;
         }
-        catch (Exception exception) when (RedisErrors.IsDropped(exception))
-        {
-            throw RedisErrors.ForDropped(connection);
-        }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
             throw Unverified(connection, RedisErrors.Quote(exception, connection), exception);

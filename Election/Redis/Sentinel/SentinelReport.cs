@@ -31,7 +31,7 @@ internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromo
                 long.Parse(state.GetValueOrDefault("config-epoch", "0"), CultureInfo.InvariantCulture),
                 step is "select_slave" or "send_slaveof_noone" or "wait_promotion");
         }
-        catch (Exception exception) when (RedisErrors.IsClientError(exception) || RedisErrors.IsDropped(exception))
+        catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
             return null;
         }

@@ -24,7 +24,7 @@ internal static class Drivers
             type.GetMethod("ClearPool")?.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [driver], null);
     }
 
-    /// <summary>Opens a connection without SqlClient's retries, which versions before 6.0 cannot turn off.</summary>
+    /// <summary>Opens a connection of any driver, and turns off the retries if it is SqlClient.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The plain method calls this overload.")]
     public static Task OpenWithoutRetryAsync(DbConnection connection, CancellationToken cancellationToken) =>
         Type.GetType("Microsoft.Data.SqlClient.SqlConnectionOverrides, Microsoft.Data.SqlClient") is { } overrides &&

@@ -31,13 +31,6 @@ public sealed class PackageFeed : IDisposable
             .Select(package => $"{id}/{(string?)package.Attribute("Version")}")
             .Single();
 
-    public static void AddProjectReference(string projectFile, string reference)
-    {
-        var project = XElement.Load(projectFile);
-        project.Element("ItemGroup")!.Add(new XElement("ProjectReference", new XAttribute("Include", reference)));
-        project.Save(projectFile);
-    }
-
     /// <summary>Returns the paths of the <c>.nupkg</c> files.</summary>
     public async Task<string[]> ListAsync()
     {

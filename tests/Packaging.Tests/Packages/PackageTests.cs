@@ -11,7 +11,7 @@ namespace AspireElection.Tests.Packages;
 public sealed partial class PackageTests(PackageFeed feed)
 {
     [Fact]
-    public async Task The_readme_example_leads_on_redis_with_the_oldest_supported_client_versions()
+    public async Task The_readme_example_leads_on_redis()
     {
         await using var redis = new RedisServer();
         var starting = redis.StartAsync();
@@ -24,9 +24,6 @@ public sealed partial class PackageTests(PackageFeed feed)
             ["AspireElection", "AspireElection.AspNetCore"],
             source.Replace(".UseFile()", ".UseRedis(\"redis\")", StringComparison.Ordinal));
         await Command.SucceedAsync("dotnet", ["build", folder, "-v", "q", "-o", $"{folder}/built"]);
-        var restored = await File.ReadAllTextAsync($"{folder}/obj/project.assets.json");
-        Assert.Contains("\"StackExchange.Redis/2.", restored, StringComparison.Ordinal);
-        Assert.Contains("\"Npgsql/10.0.0", restored, StringComparison.Ordinal);
 
         await starting;
         await using var running = new WorkerProcess(
@@ -39,35 +36,6 @@ public sealed partial class PackageTests(PackageFeed feed)
             WorkerProcess.StartTimeout);
         running.Stop();
         Assert.Equal(0, await running.WaitForExitAsync());
-    }
-
-    [Fact]
-    public async Task A_worker_on_the_minimum_Hosting_version_builds_without_warnings_and_fails_over()
-    {
-        var folder = await PackagedWorker.CreateAsync(feed, "Minimum");
-        await Command.SucceedAsync("dotnet", ["build", folder, "-v", "q", "-o", $"{folder}/built", "-warnaserror"]);
-        Assert.Contains(
-            $"\"{PackagedWorker.MinimumHosting}\"",
-            await File.ReadAllTextAsync($"{folder}/built/Minimum.deps.json"),
-            StringComparison.Ordinal);
-
-        using var locks = new LockFolder();
-        await PackagedWorker.FailOverAsync($"{folder}/built/Minimum", "file", locks.Path);
-        // The worker has the oldest supported Npgsql and StackExchange.Redis.
-        await PackagedWorker.FinishBusyJobsAsync($"{folder}/built/Minimum");
-    }
-
-    /// <summary>The Aspire package is for an AppHost, in which Aspire itself requires a later version.</summary>
-    [Fact]
-    public async Task Every_package_for_a_worker_restores_with_the_minimum_Hosting_version()
-    {
-        var folder = await feed.CreateProjectAsync(
-            "Everything",
-            "Microsoft.NET.Sdk.Worker",
-            [.. PackageContentTests.Ids.Where(id => id != "AspireElection.Aspire"), PackagedWorker.MinimumHosting],
-            "");
-
-        await Command.SucceedAsync("dotnet", ["restore", folder, "-warnaserror"]);
     }
 
     [Fact]

@@ -9,11 +9,9 @@ namespace AspireElection.Tests.Packages;
 /// <summary>Creates and runs the worker in <c>PackagedWorker.cs.txt</c>, which uses only the packages.</summary>
 internal static class PackagedWorker
 {
-    public const string MinimumHosting = "Microsoft.Extensions.Hosting/11.0.0";
-
     /// <summary>Writes the project and returns its folder.</summary>
     public static Task<string> CreateAsync(PackageFeed feed, string name) =>
-        CreateAsync(feed, name, ["AspireElection", MinimumHosting, PackageFeed.Current("Microsoft.Data.Sqlite")]);
+        CreateAsync(feed, name, ["AspireElection", PackageFeed.Current("Microsoft.Data.Sqlite")]);
 
     /// <summary>Writes the project with the given packages, and returns its folder.</summary>
     /// <param name="feed">The packages of the checkout.</param>

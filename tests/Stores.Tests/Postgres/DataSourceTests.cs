@@ -12,10 +12,9 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
 {
     private readonly string _name = $"n{Guid.NewGuid():N}";
 
-    public static TheoryData<string> PoolSettings => ["No Reset On Close=true", MultiplexingTests.Setting];
-
     [Theory]
-    [MemberData(nameof(PoolSettings))]
+    [InlineData("No Reset On Close=true")]
+    [InlineData("No Reset On Close=false")]
     public async Task The_stores_schema_setting_does_not_stay_on_a_pooled_connection(string pooling)
     {
         var source =

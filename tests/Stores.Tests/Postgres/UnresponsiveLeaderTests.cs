@@ -11,10 +11,8 @@ namespace AspireElection.Tests.Postgres;
 public sealed class UnresponsiveLeaderTests(PostgresServer server)
     : PostgresFacts(server), IClassFixture<PostgresServer>
 {
-    public static TheoryData<string> PoolSettings => [$"Pooling=true;Minimum Pool Size=1;{MultiplexingTests.Setting}"];
-
     [Theory]
-    [MemberData(nameof(PoolSettings))]
+    [InlineData("Pooling=true;Minimum Pool Size=1")]
     [InlineData("Keepalive=1;Command Timeout=3")]
     [InlineData(
         "Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c " +

@@ -6,10 +6,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Tests.Redis;
 
-/// <summary>
-/// Tests the requests that are pending when the client abandons an unresponsive connection. StackExchange.Redis 2
-/// cancels them, so these tests matter most on the minimum drivers.
-/// </summary>
+/// <summary>Tests the requests that are pending when the client abandons an unresponsive connection.</summary>
 public sealed class DroppedRequestTests(RedisServer server) : RedisTests(server)
 {
     [Theory]

@@ -44,8 +44,14 @@ public sealed class TlsTests(RedisServer server) : RedisTests(server)
     public void A_discovered_node_needs_a_certificate_for_its_own_name_or_else_the_seeds(string node, string expected)
     {
         var options = ConfigurationOptions.Parse("seed.example:6380,ssl=true");
+        // The exception reports the name, and ends the handshake before it needs a server.
+        options.SslClientAuthenticationOptions = host => throw new InvalidOperationException(host);
+        var settings = new ClientSettings(options);
 
-        Assert.Equal(expected, options.TlsHost(EndPointCollection.TryParse(node)!));
+        var stopped = Assert.Throws<InvalidOperationException>(
+            () => settings.Authenticate(new MemoryStream(), EndPointCollection.TryParse(node)!));
+
+        Assert.Equal(expected, stopped.Message);
     }
 
     [Fact]

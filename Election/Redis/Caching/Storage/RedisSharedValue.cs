@@ -159,10 +159,6 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
             return await new ValueTask<RedisResult>(pending)
                 .WithTimeout(MaxRequestTime, BootClock.Instance, cancellationToken);
         }
-        catch (Exception exception) when (RedisErrors.IsDropped(exception, cancellationToken))
-        {
-            throw RedisErrors.ForDropped(client);
-        }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
             PrimaryReconnect.OnRequestFailed(client, BootClock.Instance, exception);

@@ -12,9 +12,10 @@ internal static class NewestApplication
 
     /// <summary>Every package that is not for an AppHost, its dependencies and the SQL drivers.</summary>
     public static IEnumerable<string> Packages =>
-        XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
-            .Descendants("PackageReference")
-            .Select(reference => reference.Attribute("Update")!.Value)
+        Directory.GetDirectories(Path.Combine(SourceFolder.Root, "Election"))
+            .SelectMany(folder => Directory.GetFiles(folder, "*.csproj"))
+            .SelectMany(project => XDocument.Load(project).Descendants("PackageReference"))
+            .Select(reference => reference.Attribute("Include")!.Value)
             .Except(["Aspire.Hosting"])
             .Concat(s_optional)
             .Select(id => $"{id}/*")
@@ -28,13 +29,9 @@ internal static class NewestApplication
             await File.WriteAllTextAsync($"{folder}/{name}.cs", await PackagedWorker.ReadSourceAsync($"Newest/{name}"));
 
         // NU1510: a web application gets the Microsoft.Extensions packages from its framework too.
-        // ASPIRE010: Aspire 13 recommends its CLI.
         await Command.SucceedAsync(
             "dotnet",
-            [
-                "build", folder, "-c", Command.Configuration, "--no-dependencies", "-v", "q", "-warnaserror",
-                "-p:NoWarn=NU1510%3BASPIRE010",
-            ],
+            ["build", folder, "-c", Command.Configuration, "-v", "q", "-warnaserror", "-p:NoWarn=NU1510"],
             variables);
         return $"{folder}/bin/{Command.Configuration}/net11.0/{Path.GetFileName(folder)}";
     }

@@ -2,7 +2,7 @@ using AspireElection.Tests.Servers;
 
 namespace AspireElection.Tests.Packages.Newest;
 
-/// <summary>Runs the Aspire package in an AppHost of each major version.</summary>
+/// <summary>Runs the Aspire package in an AppHost with the newest release of Aspire 17.</summary>
 [Collection(SdkCommands.Name)]
 public sealed class NewestAspireTests(PackageFeed feed)
 {
@@ -10,7 +10,7 @@ public sealed class NewestAspireTests(PackageFeed feed)
     private const string MessagePack = "Nerdbank.MessagePack/1.*";
 
     [Fact]
-    public async Task On_Aspire_17_the_replicas_are_numbered_show_their_roles_and_hand_over_on_command()
+    public async Task The_replicas_are_numbered_show_their_roles_and_hand_over_on_command()
     {
         const string Version = "17.*";
         var cli = await feed.CreateFolderAsync("AspireCli");
@@ -18,7 +18,7 @@ public sealed class NewestAspireTests(PackageFeed feed)
             "dotnet", ["tool", "install", "Aspire.Cli", "--version", Version, "--tool-path", cli]);
         var worker = await BuildWorkerAsync("Replica");
         var appHost = await feed.CreateProjectAsync(
-            "AppHost17",
+            "AppHost",
             "Microsoft.NET.Sdk.Worker",
             [
                 "AspireElection.Aspire", $"Aspire.Hosting.AppHost/{Version}", $"Aspire.Hosting.Dotnet/{Version}",
@@ -26,30 +26,12 @@ public sealed class NewestAspireTests(PackageFeed feed)
             ],
             await PackagedWorker.ReadSourceAsync("Newest/AppHost"));
 
-        await AssertHandsOverAsync(
-            appHost,
-            worker,
+        (string, string?)[] variables =
+        [
             ("PATH", $"{cli}:{Environment.GetEnvironmentVariable("PATH")}"),
             ("ASPIRE_HOME", $"{cli}/home"),
-            ("ASPIRE_CLI_TELEMETRY_OPTOUT", "1"));
-    }
-
-    [Fact]
-    public async Task On_Aspire_13_the_replicas_are_numbered_show_their_roles_and_hand_over_on_command()
-    {
-        var worker = await BuildWorkerAsync("Replica13");
-        var appHost = await feed.CreateProjectAsync(
-            "AppHost13",
-            "Aspire.AppHost.Sdk/13.6.5",
-            ["AspireElection.Aspire", MessagePack],
-            $"#define ASPIRE_13\n{await PackagedWorker.ReadSourceAsync("Newest/AppHost")}");
-        PackageFeed.AddProjectReference($"{appHost}/AppHost13.csproj", worker);
-
-        await AssertHandsOverAsync(appHost, worker, ("AspireUseCliBundle", "false"));
-    }
-
-    private static async Task AssertHandsOverAsync(string appHost, string worker, params (string, string?)[] variables)
-    {
+            ("ASPIRE_CLI_TELEMETRY_OPTOUT", "1"),
+        ];
         var executable = await NewestApplication.BuildAsync(appHost, variables);
         await using var redis = new RedisServer();
         await redis.StartAsync();

@@ -2,7 +2,10 @@ using AspireElection.Tests.Servers;
 
 namespace AspireElection.Tests.Packages.Newest;
 
-/// <summary>Runs the packages with the newest version of every dependency.</summary>
+/// <summary>
+/// Runs the packages with the newest version of every dependency, which an application can reference before
+/// <c>Directory.Packages.props</c> has it. The other suites use the pinned versions and the projects.
+/// </summary>
 [Collection(SdkCommands.Name)]
 public sealed class NewestDependencyTests(PackageFeed feed)
 {
@@ -18,12 +21,12 @@ public sealed class NewestDependencyTests(PackageFeed feed)
         InspectAsync(["references", .. Assemblies]);
 
     /// <summary>
-    /// The count proves that the members were discovered: 15 of Npgsql, 9 of the Redis client, 1 of EF Core, 4 of .NET,
+    /// The count proves that the members were discovered: 15 of Npgsql, 5 of the Redis client, 1 of EF Core, 4 of .NET,
     /// and the 8 public members that <c>Core</c> finds by name.
     /// </summary>
     [Fact]
     public async Task All_non_public_members_that_the_packages_use_exist() =>
-        Assert.Equal("37", await InspectAsync(["non-public", .. Assemblies]));
+        Assert.Equal("33", await InspectAsync(["non-public", .. Assemblies]));
 
     [Fact]
     public Task The_members_that_the_packages_find_by_reflection_exist() => InspectAsync("reflection");
