@@ -5,13 +5,15 @@ using MySqlConnector;
 
 namespace AspireElection.Tests.StoredData.Stores;
 
-internal sealed class MariaDbFixtureStore(MariaDbServer server) : SqlFixtureStore
+internal class MariaDbFixtureStore(MariaDbServer server) : SqlFixtureStore
 {
     public override string Name => "mariadb";
 
+    protected MariaDbServer Server => server;
+
     protected override string ListTables => "SHOW TABLES";
 
-    protected override DbConnection CreateConnection() => new MySqlConnection(server.ConnectionString);
+    public override DbConnection CreateConnection() => new MySqlConnection(server.ConnectionString);
 
     protected override async Task<IEnumerable<string>> DefineAsync(string table) =>
         [(string)(await QueryAsync($"SHOW CREATE TABLE {table}"))[0][1]];

@@ -11,7 +11,7 @@ internal sealed class PostgresFixtureStore(PostgresServer server) : PostgresTabl
 {
     public override string Name => "postgres";
 
-    public override IEnumerable<string> Parts => [.. base.Parts, "sql-history"];
+    public override IEnumerable<string> Parts => [.. base.Parts, "sql-history", "renewals"];
 
     /// <summary>The application's login. The fixture is always restored by the server's owner.</summary>
     public string ConnectionString { get; init; } = server.ConnectionString;

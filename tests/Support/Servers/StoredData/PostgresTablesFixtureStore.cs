@@ -10,7 +10,7 @@ internal abstract class PostgresTablesFixtureStore(PostgresServer server) : SqlF
     protected override string ListTables =>
         "SELECT tablename::text FROM pg_tables WHERE schemaname = 'public' ORDER BY 1";
 
-    protected override DbConnection CreateConnection() => new NpgsqlConnection(server.ConnectionString);
+    public override DbConnection CreateConnection() => new NpgsqlConnection(server.ConnectionString);
 
     /// <summary>The servers that the tests fetch come without <c>pg_dump</c>.</summary>
     protected override async Task<IEnumerable<string>> DefineAsync(string table) => (await QueryAsync($"""

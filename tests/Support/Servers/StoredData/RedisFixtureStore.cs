@@ -12,8 +12,12 @@ internal sealed class RedisFixtureStore(RedisServer server) : FixtureStore
 {
     public override string Name => "redis";
 
+    /// <summary>A build with other migration steps would reload the caches instead of reading them.</summary>
     public override IEnumerable<string> Parts =>
-        [.. base.Parts, .. FixtureParts.Partitioned, "fence", .. FixtureParts.Caches];
+    [
+        "unchanged-steps", .. base.Parts.Except(["steps"]), .. FixtureParts.Partitioned, "fence",
+        .. FixtureParts.Caches,
+    ];
 
     public override void Use(ElectionBuilder election) =>
         election.UseRedis(options => options.ConnectionString = server.ConnectionString);

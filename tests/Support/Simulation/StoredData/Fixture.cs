@@ -32,7 +32,7 @@ internal sealed record Fixture(FixtureHeader Header, IReadOnlyList<FixtureRow> R
     private static async Task RecordAsync(FixtureStore store, string path)
     {
         await store.RestoreAsync([]);
-        var header = await FixtureRecorder.WriteAsync(store, [.. store.Parts]);
+        var header = await store.RecordAsync();
         var rows = await store.SaveAsync().ToListAsync();
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         await File.WriteAllLinesAsync(path, [JsonSerializer.Serialize(header), .. rows.Select(row => $"{row}")]);

@@ -40,6 +40,8 @@ internal sealed class FixtureNode : IAsyncDisposable
             options.RetryPeriod = TimeSpan.FromMilliseconds(200);
             options.Standby = IsStandby;
             options.WarmUp = false;
+            // The migrations read the ledger, and a node does not campaign while its host waits for them.
+            options.WaitForMigrations = !store.ReadsNeedLease;
         });
         store.Use(Builder);
     }

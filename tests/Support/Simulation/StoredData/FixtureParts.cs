@@ -8,9 +8,9 @@ internal static class FixtureParts
 {
     /// <summary>The parts that apply to every store.</summary>
     public static IEnumerable<string> Common =>
-        ["ledger", "jobs", "commands", "cron", "cancels", "unfinished-runs", "unfinished-list"];
+        ["steps", "ledger", "jobs", "commands", "occurrences", "cron", "cancels", "unfinished-runs", "unfinished-list"];
 
-    public static IEnumerable<string> Partitioned => ["partitions", "key-requests"];
+    public static IEnumerable<string> Partitioned => ["partitions", "key-requests", "key-occurrences"];
 
     public static IEnumerable<string> Caches => ["cache", "refreshed-cache", "lossy-cache", "unshared-cache"];
 
@@ -26,6 +26,12 @@ internal static class FixtureParts
         "key-requests" => new KeyRequestsPart(),
         "unfinished-runs" => new UnfinishedRunsPart(),
         "unfinished-list" => new UnfinishedListPart(),
+        "occurrences" => new OccurrencesPart(key: null),
+        "key-occurrences" => new OccurrencesPart(PartitionsPart.Keys[1]),
+        "steps" => new StepsPart(isChanged: true),
+        "unchanged-steps" => new StepsPart(isChanged: false),
+        "commits" => new CommitsPart(),
+        "renewals" => new RenewalsPart(),
         "cache" => new CachePart(),
         "refreshed-cache" => new RefreshedCachePart(),
         "lossy-cache" => new LossyCachePart(),

@@ -16,6 +16,9 @@ internal abstract class FixtureStore
 
     public abstract void Use(ElectionBuilder election);
 
+    /// <summary>Lets the current build fill the empty store.</summary>
+    public virtual Task<FixtureHeader> RecordAsync() => FixtureRecorder.WriteAsync(this, [.. Parts]);
+
     /// <summary>Returns the store's contents.</summary>
     public abstract IAsyncEnumerable<FixtureRow> SaveAsync();
 

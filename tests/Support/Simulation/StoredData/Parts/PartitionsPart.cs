@@ -14,16 +14,18 @@ internal sealed class PartitionsPart : FixturePart
 
     public static IReadOnlyList<string> Keys { get; } = ["Contoso", "Müller & Söhne"];
 
-    public static void AddJob(FixtureNode node, string name) => node.Builder.AddPartitionedJob(
-        name,
-        JobSchedule.Manual,
-        (_, _) => Task.FromResult<IEnumerable<string>>(Keys),
-        (context, _) =>
-        {
-            node.AddRun($"{name} for {context.Partition!.Key}");
-            return Task.CompletedTask;
-        },
-        SettleQuickly);
+    public static void AddJob(FixtureNode node, string name) => AddJob(node, name, JobSchedule.Manual, (context, _) =>
+    {
+        node.AddRun($"{name} for {context.Partition!.Key}");
+        return Task.CompletedTask;
+    });
+
+    public static void AddJob(
+        FixtureNode node, string name, JobSchedule schedule, Func<JobContext, CancellationToken, Task> run) =>
+        node.Builder.AddPartitionedJob(
+            name, schedule, (_, _) => Task.FromResult<IEnumerable<string>>(Keys), run, SettleQuickly);
+
+    public static void SettleQuickly(PartitionOptions options) => options.SettlingTime = TimeSpan.FromMilliseconds(50);
 
     public static Task UntilOwnedAsync(FixtureNode node, string name) =>
         node.UntilAsync($"the node owns the partitions of '{name}'", async () =>
@@ -68,8 +70,6 @@ internal sealed class PartitionsPart : FixturePart
         [$"Consumer 0 from 0{FixtureNode.Text}", $"Consumer 1 from 1{FixtureNode.Text}"];
 
     public override Task CheckLeaderAsync(FixtureNode leader, FixtureHeader recorded) => UntilOwnedAsync(leader, Job);
-
-    private static void SettleQuickly(PartitionOptions options) => options.SettlingTime = TimeSpan.FromMilliseconds(50);
 
     private delegate void ReportRun(string run);
 

@@ -8,7 +8,7 @@ namespace AspireElection.Tests.StoredData.Stores;
 /// <summary>A SQL database. A row is a statement that creates or fills a table.</summary>
 internal abstract class SqlFixtureStore : FixtureStore
 {
-    public override IEnumerable<string> Parts => [.. base.Parts, .. FixtureParts.Partitioned, "fence"];
+    public override IEnumerable<string> Parts => [.. base.Parts, .. FixtureParts.Partitioned, "fence", "commits"];
 
     /// <summary>A query for the names of the tables, in their order.</summary>
     protected abstract string ListTables { get; }
@@ -44,7 +44,7 @@ internal abstract class SqlFixtureStore : FixtureStore
         await fenced.CommitAsync();
     }
 
-    protected abstract DbConnection CreateConnection();
+    public abstract DbConnection CreateConnection();
 
     /// <summary>Returns the statements that create a table as it is, without its rows.</summary>
     protected abstract Task<IEnumerable<string>> DefineAsync(string table);

@@ -14,7 +14,7 @@ internal sealed class SqliteFixtureStore : SqlFixtureStore, IDisposable
     public void Dispose() => _folder.Dispose();
 
     /// <summary>On Windows, a pooled connection would keep the folder from being deleted.</summary>
-    protected override DbConnection CreateConnection() =>
+    public override DbConnection CreateConnection() =>
         new SqliteConnection($"Data Source={Path.Combine(_folder.Path, "shop.db")};Pooling=false");
 
     protected override async Task<IEnumerable<string>> DefineAsync(string table) =>
