@@ -26,7 +26,7 @@ internal static class NodeCache
     }
 }
 
-/// <summary>A cached value with an enum, whose names only some builds store beside the JSON.</summary>
+/// <summary>A cached value with an enum, whose names are stored beside the JSON.</summary>
 internal sealed record Catalog(string LoadedBy, string Product, DayOfWeek Delivery = DayOfWeek.Friday);
 
 /// <summary>The value that a node serves, and the fencing token of the term that loaded it.</summary>

@@ -65,7 +65,7 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
                 await election.RetryJobAsync(job, YearlyJobs.OccurrenceIn(year));
                 return null;
             case ["run-occurrence", var job, var year]:
-                await YearlyJobs.RunOccurrenceAsync(election, job, year);
+                await election.RunOccurrenceAsync(job, YearlyJobs.OccurrenceIn(year));
                 return null;
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));

@@ -11,8 +11,6 @@ namespace AspireElection.UpgradeNode;
 /// </summary>
 internal static class Program
 {
-    public const string StandbyFlag = "--standby";
-
     /// <param name="args">The node ID, the store, and optionally flags such as <see cref="NodeCache.Flag"/>.</param>
     private static async Task Main(string[] args)
     {
@@ -31,7 +29,6 @@ internal static class Program
             options.DrainLimit = TimeSpan.FromSeconds(20);
             options.RetryPeriod = TimeSpan.FromMilliseconds(400);
             options.WarmUp = false;
-            options.Standby = args.Contains(StandbyFlag);
             options.WhileLeading.Add(leader.RunAsync);
         }));
         Workload.AddJobsTo(election);

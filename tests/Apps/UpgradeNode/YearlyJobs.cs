@@ -27,11 +27,6 @@ internal static class YearlyJobs
     public static DateTimeOffset OccurrenceIn(string year) =>
         new(int.Parse(year, provider: null), 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Uses reflection, because this file is also compiled against a release that lacks the method.</summary>
-    public static Task RunOccurrenceAsync(Candidate election, string job, string year) =>
-        (Task)typeof(Candidate).GetMethod(nameof(RunOccurrenceAsync))!
-            .Invoke(election, [job, OccurrenceIn(year), null, CancellationToken.None])!;
-
     private static Func<JobContext, CancellationToken, Task> PrintRunOf(string job) => (context, _) =>
     {
         var year = context.ScheduledTime.Year;
