@@ -11,7 +11,7 @@ internal sealed record LedgerText(int Version, long Token, CandidateId Holder, L
 
     /// <summary>
     /// Makes every write a change. Otherwise the API server would keep the resource version, and an earlier write that
-    /// has timed out could still be applied. Earlier releases omit it.
+    /// has timed out could still be applied. A stored ledger may lack it.
     /// </summary>
     public long Writes { get; init; }
 

@@ -50,10 +50,7 @@ internal static class CommandSignature
             Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ComputeReadCode(token)));
 
     /// <summary>Fetches a nonce from a node and sends the node a signed admin command.</summary>
-    /// <returns>
-    /// The status code of the response, or 404 if the node issues no nonce because it runs an older version or has no
-    /// admin token.
-    /// </returns>
+    /// <returns>The status code of the response, or 404 if the node has no admin token and issues no nonce.</returns>
     /// <exception cref="HttpRequestException">The node did not respond.</exception>
     public static async Task<HttpStatusCode> SendAsync(
         HttpClient http,

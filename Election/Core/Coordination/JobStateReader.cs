@@ -107,7 +107,7 @@ internal static class JobStateReader
         // No leader may have applied the resume yet.
         var deadline = pause == applied.Pause ? state.View.Deadline : state.View.Deadline?.NotBefore(pause?.At);
         DateTimeOffset?[] resumes = [applied.ResumedAt, pause is { IsPaused: false } ? pause.At : null];
-        // A leader of an earlier release records a pause without its user.
+        // The applied copy of a pause may lack its user.
         var current = pause is { IsPaused: true } ? PauseCommand.Later(stored, pause) : null;
         var view = state.View with { Deadline = deadline, ResumedAt = resumes.Max(), Pause = current };
         return (state with { View = view }).WithControl(pause?.IsPaused == true, applied.IsDisabled);

@@ -9,8 +9,6 @@ namespace AspireElection.Stores.Quorum.StateMachine;
 internal sealed record LedgerCommand(string Key, string Text, int? Keep)
 {
     private const int WriteMarker = -1;
-
-    /// <summary>Earlier releases take any negative number for a write, and so store an empty value.</summary>
     private const int DeletionMarker = -2;
 
     public bool IsDeletion { get; init; }

@@ -72,7 +72,7 @@ public sealed class VersionedStepTests : SimulatedHostTests
         });
 
     [Fact]
-    public void The_records_of_an_earlier_release_carry_over_and_stay_readable_for_it() => Run(async () =>
+    public void Records_by_position_carry_over_to_named_steps_and_are_continued() => Run(async () =>
     {
         await using (var old = new Candidate("shop.migrations", Store, new(), logger: null, World.Runtime))
         {

@@ -87,7 +87,7 @@ public sealed class PartitionFormatTests
     }
 
     [Fact]
-    public void An_inherited_failure_is_written_with_the_characters_that_earlier_releases_know()
+    public void An_inherited_failure_is_written_with_the_characters_that_the_previous_release_knows()
     {
         SlotState[] states = [SlotState.FailedEarlier, SlotState.FailedEarlier, SlotState.Failed, SlotState.Running];
         var report = new NodeReport(7, 4, 4, TimeSpan.FromSeconds(4), states, null);

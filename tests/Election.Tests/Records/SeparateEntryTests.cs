@@ -129,15 +129,6 @@ public sealed class SeparateEntryTests
     });
 
     [Fact]
-    public void A_member_declares_to_the_previous_release_that_it_reads_entries() => RecordWorld.Run(async world =>
-    {
-        await JoinAsync(world, "a");
-
-        var members = world.Records.Keys.Single(key => key.EndsWith(MembersContent.Name, StringComparison.Ordinal));
-        Assert.Contains("\"readsEntries\":true", world.Records[members], StringComparison.Ordinal);
-    });
-
-    [Fact]
     public void A_stored_ledger_that_lists_no_entries_supersedes_them() => RecordWorld.Run(async world =>
     {
         var a = await JoinAsync(world, "a");

@@ -11,7 +11,7 @@ namespace AspireElection.Tests.Migrations;
 public sealed class SqlFileLockTests(PostgresServer postgres) : SqlFileFacts(postgres)
 {
     [Fact]
-    public async Task A_migration_file_that_a_leader_of_an_earlier_release_is_applying_takes_effect_once()
+    public async Task A_migration_file_that_another_election_is_applying_takes_effect_once()
     {
         const string Raise = "UPDATE prices SET cents = cents + 10";
         await MigrateAsync(Prices);

@@ -93,7 +93,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     [Fact]
     public async Task A_leader_that_no_waiter_ever_saw_connected_is_not_replaced_before_its_lease_expires()
     {
-        // The leader behaves like one that runs an earlier version or has FailoverOnDisconnect disabled.
+        // The leader behaves like one that has FailoverOnDisconnect disabled.
         var leader = await ConnectAsync();
         await Acquire(Store(leader), CreateCandidacy("node-1", failoverOnDisconnect: false));
         var waiting = Campaign(await StoreAsync(), CreateCandidacy("node-2", failoverOnDisconnect: true));

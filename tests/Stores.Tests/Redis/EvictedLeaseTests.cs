@@ -51,7 +51,7 @@ public sealed class EvictedLeaseTests : RespServerTests
         Assert.True(after.Term.Token > before.Term.Token);
     }
 
-    /// <summary>A node of the previous release starts a term without replacing the copy of the last lease.</summary>
+    /// <summary>Stored data can have a later term than the copy of the last lease.</summary>
     [Fact]
     public async Task The_lease_of_an_earlier_term_does_not_delay_a_candidate()
     {

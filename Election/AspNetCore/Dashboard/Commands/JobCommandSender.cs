@@ -102,7 +102,7 @@ internal sealed class JobCommandSender(
                 HttpStatusCode.BadRequest when command.Kind == CommandKind.RunOccurrence =>
                     ("rejected: the time is not a past occurrence of the job's schedule (400)", false),
                 HttpStatusCode.NotFound when command is { PartitionKey: not null, ScheduledTime: not null } =>
-                    ("rejected: the job has no such key, or the node runs an older version (404)", true),
+                    ("rejected: the job has no such key (404)", true),
                 HttpStatusCode.Conflict => (
                     "rejected: the job's state does not allow this command, " +
                     "or the node cannot run the job and is not the leader (409)",

@@ -19,7 +19,7 @@ public sealed record RunRow(PastRun Run)
     /// <summary>The number of partitions with each outcome.</summary>
     public IReadOnlyList<KeyValuePair<string, int>> Outcomes { get; init; } = [];
 
-    /// <summary>The number of attempts that have started. Earlier releases record only the retries.</summary>
+    /// <summary>The number of attempts that have started. A stored run may have only its retries.</summary>
     public long Attempts => Run switch
     {
         { Attempts: > 0 } => Run.Attempts,

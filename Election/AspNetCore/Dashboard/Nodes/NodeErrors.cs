@@ -12,9 +12,7 @@ internal static class NodeErrors
         HttpStatusCode.Conflict => "rejected: the node is not the leader (409)",
         HttpStatusCode.Unauthorized =>
             $"rejected: the node and the election page have different values of {PageSettings.WorkersToken} (401)",
-        HttpStatusCode.NotFound =>
-            $"rejected: the node was started without {PageSettings.WorkersToken}, " +
-            "or runs an older version and must be updated (404)",
+        HttpStatusCode.NotFound => $"rejected: the node was started without {PageSettings.WorkersToken} (404)",
         _ => $"rejected: the node returned HTTP {(int)status}",
     };
 

@@ -35,8 +35,8 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
     public int Priority => Volatile.Read(ref _priority);
 
     /// <summary>
-    /// The priority that other nodes see. Leaders of every release yield to a higher priority, so a request for a
-    /// handover is advertised as the highest, and standby as the lowest.
+    /// The priority that other nodes see. A leader yields to a higher priority, so a request for a handover is
+    /// advertised as the highest, and standby as the lowest.
     /// </summary>
     public int AdvertisedPriority
     {

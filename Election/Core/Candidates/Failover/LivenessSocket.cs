@@ -34,7 +34,7 @@ internal sealed class LivenessSocket : ILivenessChannel
 
     public string? OwnName => Own.Value?.Name;
 
-    /// <summary>Extracts the socket name from an incarnation. Null if it has none, as in earlier releases.</summary>
+    /// <summary>Extracts the socket name from an incarnation, or returns null if it has none.</summary>
     public static string? NameIn(string incarnation) =>
         incarnation[(incarnation.LastIndexOf('.') + 1)..] is { Length: 2 * Length } nonce &&
             nonce.All(char.IsAsciiHexDigitLower)

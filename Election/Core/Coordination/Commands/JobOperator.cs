@@ -180,9 +180,6 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         if (runs.Length > 0)
             await WriteAsync("cancel", job, Create, cancellationToken);
 
-        if (observed.Find(each => each.HasUnnamedRun)?.Record.State is { } running)
-            throw new InvalidOperationException($"The job {refusal} on {running.LastNode}, whose release is too old.");
-
         return runs.Length > 0;
 
         List<(string Key, string Value)> Create(Term term, JobCommands commands)

@@ -14,9 +14,7 @@ namespace AspireElection.Jobs;
 /// <param name="request">The ID of a run request until whose end no earlier result counts, or null.</param>
 internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job, long? request)
 {
-    /// <summary>
-    /// A leader whose build has the awaited job records its job catalog or a run of the job within this time.
-    /// </summary>
+    /// <summary>A leader whose build has any job records its job catalog within this time.</summary>
     private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
 
     private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
@@ -265,14 +263,9 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             return catalog.Contains(job.Name, Schedule.Version);
         if (record.State?.Status == LeaderJobStatus.Running && record.State.LastTerm == leader.Term)
             return true;
-        if (Clock.GetElapsedTime(_leader.Since) < CatalogTimeout)
-            return null;
 
-        // A release that writes no catalog serves no requests either.
-        if (_request is not null)
-            return false;
-
-        return record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
+        // A leader without any job may write no catalog.
+        return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout ? null : false;
     }
 
     /// <summary>

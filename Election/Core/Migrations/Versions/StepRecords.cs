@@ -4,8 +4,8 @@ namespace AspireElection.Migrations;
 
 /// <summary>What a ledger records about the versioned migration steps. Both lists have the latest entry last.</summary>
 /// <param name="Positions">
-/// The steps that have succeeded, by service type, position and version. Earlier releases read and write only this
-/// list, so named steps are in it too.
+/// The steps that have succeeded, by service type, position and version. Named steps are in it too, because a rollback
+/// may return to a build in which they have no names.
 /// </param>
 /// <param name="Notes">
 /// The named steps that have succeeded, the positions that a build with names has settled, and the lists of unnamed

@@ -60,8 +60,8 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
     public StepRecords OnSucceeded(IMigrationStep step) => Update(known => known.WithSuccess(_identities[step]));
 
     /// <summary>
-    /// Whether the success of a build shows that of the step. Earlier releases mirror only that, and the earliest had
-    /// one step, whose version was the build's. Among several steps, only one that alone has that version inherits it.
+    /// Whether the success of a build shows that of the step. A ledger may have only the former, and a build with one
+    /// step has that step's version. Among several steps, only one that alone has that version inherits it.
     /// </summary>
     private bool Inherits(VersionedStep step, MigrationRecord record, bool hasNoSteps)
     {

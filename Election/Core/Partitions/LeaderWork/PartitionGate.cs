@@ -7,7 +7,7 @@ namespace AspireElection.Partitions;
 
 /// <summary>
 /// Holds back a job or service of the leader while nodes of another build run partitions of the same name. Their
-/// <see cref="LeaderGate"/> makes them release those, and a node of an earlier release does so when it stops.
+/// <see cref="LeaderGate"/> makes them release those.
 /// </summary>
 /// <param name="node">The candidate in the main election.</param>
 /// <param name="work">What all work of the node shares.</param>

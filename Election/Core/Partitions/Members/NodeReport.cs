@@ -50,7 +50,7 @@ internal sealed record NodeReport(
     public string ToText()
     {
         var runs = FormatStates(States);
-        // Every release cuts a report off after one character per slot. Only an earlier term's failure can take more.
+        // A reader cuts a report off after one character per slot. Only an earlier term's failure can take more.
         if (runs.Length > PartitionElections.MaxPartitions)
             runs = FormatStates([.. States.Select(each => each == SlotState.FailedEarlier ? SlotState.Owned : each)]);
 

@@ -31,7 +31,7 @@ internal sealed record PartitionPlan(
     /// <summary>Why the last call of the key source failed, or null.</summary>
     public string? KeyError { get; init; }
 
-    /// <summary>When each key was added that the first plan did not have. Earlier releases drop these times.</summary>
+    /// <summary>When each key was added that the first plan did not have.</summary>
     public IReadOnlyDictionary<string, DateTimeOffset> ListedSince { get; init; } =
         ReadOnlyDictionary<string, DateTimeOffset>.Empty;
 

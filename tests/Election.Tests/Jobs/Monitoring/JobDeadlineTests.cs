@@ -14,25 +14,6 @@ public sealed class JobDeadlineTests
     public void The_default_grace_period_follows_the_schedule(string cron, int minutes) => Assert.Equal(
         TimeSpan.FromMinutes(minutes), JobDeadline.GetDefaultGracePeriod(JobSchedule.ParseCron($"{cron} UTC")!, Due));
 
-    [Fact]
-    public void A_failed_job_of_an_earlier_release_is_due_since_its_first_failure()
-    {
-        var state = new JobState
-        {
-            Job = "report",
-            Schedule = "0 2 * * * UTC",
-            State = "failed",
-            LastRun = Due.AddHours(1),
-            NextRun = Due.AddHours(2),
-            LastRuns = [Run(Due.AddDays(-1), "done"), Run(Due, "failed"), Run(Due.AddHours(1), "failed")],
-        };
-
-        Assert.Equal(TimeSpan.FromMinutes(45), JobDeadline.Of(state)!.GetOverdue(Due.AddHours(1), 1));
-
-        static PastRun Run(DateTimeOffset started, string outcome) =>
-            new() { Started = started, Node = "a", Term = 1, Outcome = outcome };
-    }
-
     [Theory]
     [InlineData(7L, 0)]
     [InlineData(8L, 45)]

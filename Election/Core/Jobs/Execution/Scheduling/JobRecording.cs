@@ -27,9 +27,8 @@ internal static class JobRecording
     }
 
     /// <summary>
-    /// Records the start of an attempt. A retry of an earlier occurrence leaves the job's state alone, because an
-    /// earlier release would repeat a job that it finds running, with a new scheduled time. If that release takes over,
-    /// it drops the plan's mark of the retry, and the next upgraded leader repeats the retry.
+    /// Records the start of an attempt. A retry of an earlier occurrence leaves the job's state alone, because that
+    /// describes the current run, on which the schedule and the health depend.
     /// </summary>
     public static RecordDraft WithStart(
         this RecordDraft draft, JobRun run, RunReason reason, DateTimeOffset now, DateTimeOffset? requestedAt = null)

@@ -8,7 +8,7 @@ namespace AspireElection.Jobs;
 /// <param name="By">The node or user that gave the command, for the log.</param>
 internal sealed record CancelCommand(long Id, string Runs, string By)
 {
-    /// <summary>When the caller saw the runs. Earlier releases do not store that.</summary>
+    /// <summary>When the caller saw the runs, or null if that is unknown.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
 

@@ -17,7 +17,7 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
     /// <summary>The last time that partitioned work was disabled on all nodes, or enabled again, or null.</summary>
     public PauseCommand? Disabling { get; init; }
 
-    /// <summary>When <see cref="Request"/> was made. Earlier releases do not store that.</summary>
+    /// <summary>When <see cref="Request"/> was made, or null if that is unknown.</summary>
     public DateTimeOffset? RequestedAt { get; init; }
 
     /// <inheritdoc cref="RunRequest.MadeAt"/>
@@ -59,10 +59,7 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
     /// <summary>Matches all partitions of a fixed count.</summary>
     public const string AllKeys = "*";
 
-    /// <summary>
-    /// Marks a request from an earlier release, which does not record its keys. It runs the jobs and partitions that
-    /// already have a record.
-    /// </summary>
+    /// <summary>Marks a request that was stored without its keys. It runs whatever already has a record.</summary>
     public const string UnknownKeys = "?";
 
     private const int HashBytes = 6;
@@ -76,7 +73,7 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     /// <summary>
     /// Whether the request is only for an unfinished occurrence, so that a partition which has finished that since does
-    /// not run. Earlier releases run it again, with the occurrence's time from <see cref="At"/>.
+    /// not run.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRepair { get; init; }

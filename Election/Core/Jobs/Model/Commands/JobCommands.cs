@@ -61,7 +61,6 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static (string Key, string Value) ToRetriesEntry(string job, RequestQueue retries) =>
         ($"retries/{job}", JsonSerializer.Serialize(retries, JobControlJson.Default.RequestQueue));
 
-    /// <summary>Earlier releases would serve a backfill among the retries by running nothing.</summary>
     public static (string Key, string Value) ToBackfillsEntry(string job, RequestQueue backfills) =>
         ($"backfills/{job}", JsonSerializer.Serialize(backfills.Pack(), JobControlJson.Default.RequestQueue));
 
@@ -95,7 +94,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         if (request?.Id is not (> 0 and < MaxOrder))
             request = null;
 
-        // An earlier release may have stored only the ID of its request.
+        // This key is never written, but a store may still have a waiting request of which it holds only the ID.
         if (ParseId(Find($"run/{job}")) is { } id && IsBehind(request?.Id, id))
             return new(id, RunRequest.UnknownKeys);
 

@@ -5,7 +5,7 @@ namespace AspireElection.Jobs;
 
 /// <param name="IsPaused">True for a pause, false for a resume.</param>
 /// <param name="At">When the job was paused or resumed, by the wall clock of the node that stored the command.</param>
-/// <param name="Sequence">The <see cref="Order"/>. Earlier releases do not store one.</param>
+/// <param name="Sequence">The <see cref="Order"/>, or null if the command was stored without one.</param>
 internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequence = null)
 {
     /// <summary>A resume carries its own pause and the two before it.</summary>
@@ -21,7 +21,7 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
 
     /// <summary>
     /// The opposite command before this one. It shows a job that has not seen that command which occurrences were due
-    /// before a pause. Earlier releases do not store it.
+    /// before a pause. It is null if that command is unknown.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PauseCommand? Previous { get; init; }

@@ -8,7 +8,6 @@ namespace AspireElection.Jobs;
 /// <param name="Frames">The first stack frames of the application's code, innermost first.</param>
 internal sealed record ErrorSite(string Type, IReadOnlyList<string> Frames)
 {
-    /// <summary>Earlier releases leave this key alone, and do not mistake its value, an array, for a state.</summary>
     public const string KeySuffix = "/frames";
 
     public const int MaxFrames = 5;

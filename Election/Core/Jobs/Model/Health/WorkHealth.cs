@@ -59,7 +59,7 @@ internal static class WorkHealth
         if (outcomes.EarlyFailures.Count >= BackoffState.FailuresToReport)
             return outcomes.Uptime < (outcomes.EarlyFailures.Max() * 2) + RecoveryMargin;
 
-        // Earlier releases do not count crashes among the failures.
+        // The failures of an upgraded record do not include its crashes.
         var failures = Math.Max(outcomes.Failures, outcomes.Crashes);
         var isPersistent = failures >= BackoffState.FailuresToReport || outcomes.IsExhausted;
         return isPersistent && !outcomes.AreTolerated;

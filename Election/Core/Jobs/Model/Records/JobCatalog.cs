@@ -4,7 +4,7 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Lists the jobs that the leader's build contains. Earlier releases do not write a catalog.</summary>
+/// <summary>Lists the jobs that the leader's build contains.</summary>
 /// <param name="Term">The leader's fencing token.</param>
 /// <param name="Jobs">The version of each job by name. The version is null except for run-once jobs.</param>
 internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?> Jobs)
@@ -12,7 +12,7 @@ internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?
     /// <summary>The ledger key of the job catalog. No job has this key, because a job's name is never empty.</summary>
     public const string Key = JobState.KeyPrefix + "/catalog";
 
-    /// <summary>When the leader wrote the catalog, by the clock of the jobs. Earlier releases omit it.</summary>
+    /// <summary>When the leader wrote the catalog, by the clock of the jobs, or null if that is unknown.</summary>
     public DateTimeOffset? At { get; init; }
 
     /// <summary>Returns the catalog among a ledger's entries, or null if it is missing or corrupt.</summary>

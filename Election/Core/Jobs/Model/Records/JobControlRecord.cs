@@ -4,10 +4,7 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>
-/// The commands and configuration that a leader has applied to a job. It has a separate key in the main ledger, because
-/// leaders of earlier releases would drop unknown fields of the job's state.
-/// </summary>
+/// <summary>The commands and configuration that a leader has applied to a job. No other key has them.</summary>
 internal sealed record JobControlRecord
 {
     public const string KeySuffix = "/control";
@@ -16,13 +13,13 @@ internal sealed record JobControlRecord
 
     public bool IsPaused { get; init; }
 
-    /// <summary>The last pause or resume command. Earlier releases record only whether the job is paused.</summary>
+    /// <summary>The last pause or resume command, or null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PauseCommand? Pause { get; init; }
 
     public bool IsDisabled { get; init; }
 
-    /// <summary>When the last suspension began, or null if that is unknown. Earlier releases drop it.</summary>
+    /// <summary>When the last suspension began, or null if that is unknown.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? SuspendedAt { get; init; }
 
@@ -47,11 +44,7 @@ internal sealed record JobControlRecord
             UntrustedJson.Parse(json, JobControlJson.Default.JobControlRecord) is not { } record)
             return None;
 
-        if (!record.IsPaused)
-            return record;
-
-        var pause = record.Pause ?? new(IsPaused: true, DateTimeOffset.MinValue);
-        return record with { Pause = pause, SuspendedAt = record.SuspendedAt ?? pause.At };
+        return record.Upgrade();
     }
 
     /// <summary>Returns the suspension that continues or that ended last, or null if there was none.</summary>
@@ -94,6 +87,16 @@ internal sealed record JobControlRecord
 
     private static DateTimeOffset Earlier(DateTimeOffset first, DateTimeOffset second) =>
         first < second ? first : second;
+
+    /// <summary>A stored pause may lack its command and its time.</summary>
+    private JobControlRecord Upgrade()
+    {
+        if (!IsPaused)
+            return this;
+
+        var pause = Pause ?? new(IsPaused: true, DateTimeOffset.MinValue);
+        return this with { Pause = pause, SuspendedAt = SuspendedAt ?? pause.At };
+    }
 
     private bool IsNewResume(PauseCommand command) =>
         !command.IsPaused && command != Pause && IsAfterLastResume(command.At);

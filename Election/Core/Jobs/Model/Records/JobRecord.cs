@@ -12,17 +12,8 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 {
     public const int MaxVersions = 50;
 
-    /// <summary>
-    /// The suffix of the ledger key that lists a job's succeeded versions. Earlier releases neither overwrite this key
-    /// nor mistake its value, an array, for a job's state.
-    /// </summary>
+    /// <summary>The suffix of the ledger key that lists a job's succeeded versions.</summary>
     public const string VersionsSuffix = "/versions";
-
-    /// <summary>Earlier releases leave this key alone, whereas they would drop or misread a field of another.</summary>
-    public const string KeyRequestSuffix = "/key-request";
-
-    /// <inheritdoc cref="KeyRequestSuffix"/>
-    public const string BackfillSuffix = "/backfill", DismissalSuffix = "/dismissal";
 
     public static JobRecord None { get; } = new(null, [], []);
 
@@ -145,8 +136,8 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         if (Runs.LastOrDefault(run => run.ScheduledTime == attempt.ScheduledTime) is { } entry)
             return entry;
 
-        // Earlier releases store no scheduled time. Their last entry is taken to be the current run, which an
-        // operator's retry of an earlier occurrence does not continue.
+        // A last entry without a scheduled time is taken to be the current run, which an operator's retry of an
+        // earlier occurrence does not continue.
         if (attempt.IsRetry)
             return null;
 
@@ -169,12 +160,12 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             IsDown = isDown,
             Error = hasFailed ? latestError : null,
             Crashes = state.Plan?.Crashes ?? 0,
-            // Services and earlier releases store no verdict.
+            // A service and an upgraded record have no verdict.
             StoredVerdict = state.Plan?.IsFailing ?? isDown,
         };
     }
 
-    /// <summary>Retries and misses must not push out the last attempt, which earlier releases' waits read.</summary>
+    /// <summary>Retries and misses must not push out the last attempt, whose result the state may lack.</summary>
     private static List<PastRun> Limit(List<PastRun> runs)
     {
         if (runs.Count > PastRun.Kept)

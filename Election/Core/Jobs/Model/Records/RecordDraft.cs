@@ -84,7 +84,7 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
 
     public IEnumerable<RecordEntry> GetEntries(bool isPartition)
     {
-        // Earlier releases must see immediately that a run-once job has succeeded, and a partition has its own ledger.
+        // A run-once job is rarely written, and a partition has its own ledger.
         var isFrequent = Plan.Version is null && !isPartition;
         yield return new("", Compose().ToJson(), isFrequent);
         if (Record.Runs.Count > 0)
@@ -102,21 +102,8 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
         if (Plan.Version is not null && NeedsVersionList())
             yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Record.Versions));
 
-        if (Plan.CanceledVersions is { } canceled)
-            yield return new(CanceledVersion.KeySuffix, CanceledVersion.ToJson(canceled));
-
         if (Plan.Control != JobControlRecord.None)
             yield return new(JobControlRecord.KeySuffix, Plan.Control.ToJson());
-
-        if (Plan.ServedBackfill > 0)
-            yield return new(JobRecord.BackfillSuffix, FormattableString.Invariant($"{Plan.ServedBackfill}"));
-
-        if (Plan.ServedDismissal > 0)
-            yield return new(JobRecord.DismissalSuffix, FormattableString.Invariant($"{Plan.ServedDismissal}"));
-
-        // The copy waits for the end of the run, so that a crash cannot leave it without a state that repeats the run.
-        if (Plan.KeyRequest > 0 && State.Status != LeaderJobStatus.Running)
-            yield return new(JobRecord.KeyRequestSuffix, FormattableString.Invariant($"{Plan.KeyRequest}"));
     }
 
     /// <summary>

@@ -1,6 +1,6 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Reads a job's record, and repairs what a crash, a lost write or an earlier release has left.</summary>
+/// <summary>Reads a job's record, and repairs what a crash or a lost write has left.</summary>
 internal static class RecordReader
 {
     /// <param name="entries">The ledger's entries below <see cref="JobState.KeyPrefix"/>.</param>
@@ -10,13 +10,13 @@ internal static class RecordReader
         var key = JobState.KeyPrefix + job;
         var state = entries.TryGetValue(key, out var json) ? JobState.FromJson(json) : null;
         var runs = PastRun.FromJson(entries.GetValueOrDefault(key + PastRun.KeySuffix));
-        // Earlier releases record a success only among the runs.
+        // The runs may have a success that the state lacks.
         var success = runs.LastOrDefault(run => run is { HasSucceeded: true, IsRetry: false });
         if (state is { Schedule: not JobState.ServiceSchedule } && success is not null)
             state = state with { LastSuccess = success.Ended };
 
-        // A job's state, runs and versions are written under separate keys, and earlier releases write only the first
-        // two. Any of them proves that a version succeeded.
+        // A job's state, runs and versions are written under separate keys. Any of them proves that a version
+        // succeeded.
         string?[] versions =
         [
             .. JobRecord.ParseVersions(entries.GetValueOrDefault(key + JobRecord.VersionsSuffix)),
@@ -24,30 +24,25 @@ internal static class RecordReader
             state?.DoneVersion,
         ];
         var unfinished = UnfinishedList.FromJson(entries.GetValueOrDefault(key + UnfinishedList.KeySuffix));
-        return new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
+        var record = new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
             IsUnreadable = json is not null && state is null,
             Unfinished = UnfinishedReader.Complete(unfinished, state, runs),
             StoredUnfinished = unfinished,
-            CanceledVersions = CanceledVersion.Read(state, entries.GetValueOrDefault(key + CanceledVersion.KeySuffix)),
+            CanceledVersions = CanceledVersion.ListInEffect(state?.Plan?.CanceledVersions, state),
             ErrorSites = ErrorSite.FromJson(entries.GetValueOrDefault(key + ErrorSite.KeySuffix)),
             Control = JobControlRecord.From(entries, job),
-            KeyRequest = ReadId(state?.Plan?.KeyRequest, JobRecord.KeyRequestSuffix),
-            ServedBackfill = ReadId(state?.Plan?.ServedBackfill, JobRecord.BackfillSuffix),
-            ServedDismissal = ReadId(state?.Plan?.ServedDismissal, JobRecord.DismissalSuffix),
+            KeyRequest = state?.Plan?.KeyRequest ?? 0,
+            ServedBackfill = state?.Plan?.ServedBackfill ?? 0,
+            ServedDismissal = state?.Plan?.ServedDismissal ?? 0,
         };
-
-        long ReadId(long? planned, string suffixOfCopy) =>
-            Math.Max(planned ?? 0, JobCommands.ParseId(entries.GetValueOrDefault(key + suffixOfCopy)) ?? 0);
+        return RecordUpgrade.Upgrade(record, suffix => entries.GetValueOrDefault(key + suffix));
     }
 
     /// <summary>Closes a run that the previous term left open, and converts the record for the rules.</summary>
     public static (JobRecord Record, JobHistory History) Recover(this JobRecord stored, WorkDefinition work)
     {
         var record = stored with { State = stored.State ?? work.InitialState };
-        if (work.Schedule is { Expression: not null } cron)
-            record = record with { Unfinished = UnfinishedReader.Reconcile(stored, cron) };
-
         var version = work.Schedule?.Version;
         var hidden = stored.State is null ? null : FindHiddenSuccess(stored, stored.State, version);
         var hasCrashed = hidden is null && record.State.Status == LeaderJobStatus.Running;
@@ -61,7 +56,7 @@ internal static class RecordReader
         if (version is not null && stored.Versions.Contains(version))
             state = state with { Status = LeaderJobStatus.Done, DoneVersion = state.DoneVersion ?? version };
 
-        var plan = ToPlan(record, stored);
+        var plan = ToPlan(stored);
         if (hidden is not null)
             plan = WithoutFailures(plan);
 
@@ -76,33 +71,17 @@ internal static class RecordReader
     }
 
     /// <summary>
-    /// Returns since when a success is missing, or null. Earlier releases record that only in their runs, and the runs
-    /// also show a success if the write of its state was lost.
+    /// Returns since when a success is missing, or null. The runs show a success even if the write of its state was
+    /// lost.
     /// </summary>
-    public static DateTimeOffset? GetDueSince(JobState state)
-    {
-        if (HidesSuccess(state))
-            return null;
-
-        if (state.Plan is { } plan)
-            return plan.DueSince;
-
-        if (state.Status is not (LeaderJobStatus.Failed or LeaderJobStatus.Running))
-            return null;
-
-        var firstSinceSuccess = state.LastRuns.Reverse().TakeWhile(run => !run.HasSucceeded).LastOrDefault();
-        return JobState.NullIfImplausible(firstSinceSuccess?.Started) ?? state.LastRun;
-    }
+    public static DateTimeOffset? GetDueSince(JobState state) => HidesSuccess(state) ? null : state.Plan?.DueSince;
 
     /// <summary>Whether the state says that an attempt is running which, by the history, has succeeded.</summary>
     private static bool HidesSuccess(JobState state) =>
         state.Status == LeaderJobStatus.Running &&
         PastRun.LastAttemptOf(state.LastRuns) is { HasSucceeded: true } last && last.Started == state.LastRun;
 
-    /// <summary>
-    /// Returns a success that the runs show and the state lacks, because its write failed or, in an earlier release,
-    /// was overtaken by an abandoned one.
-    /// </summary>
+    /// <summary>Returns a success that the runs show and the state lacks, because its write was lost.</summary>
     private static PastRun? FindHiddenSuccess(JobRecord record, JobState state, string? version)
     {
         if (PastRun.LastAttemptOf(record.Runs) is not { HasSucceeded: true } last || last.Term != state.LastTerm)
@@ -160,9 +139,7 @@ internal static class RecordReader
         (retry.Attempt.ScheduledTime, retry.Attempt.Attempts, retry.Attempt.Term, retry.Attempt.Started));
 
     /// <summary>Collects the plan from the job's keys.</summary>
-    /// <param name="repaired">The record with the unfinished occurrences that the rules continue from.</param>
-    /// <param name="stored">The record as it was read.</param>
-    private static SavedPlan ToPlan(JobRecord repaired, JobRecord stored)
+    private static SavedPlan ToPlan(JobRecord stored)
     {
         var plan = stored.State is null ? new() : ToPlan(stored, stored.State);
         var running = stored.RunningRetry;
@@ -179,7 +156,7 @@ internal static class RecordReader
             ServedDismissal = stored.ServedDismissal,
             RunningRetry = hasSucceeded ? null : running,
             Current = IsRetried(plan.Current?.Time) ? null : plan.Current,
-            UnfinishedRuns = repaired.Unfinished.ListTimes(),
+            UnfinishedRuns = stored.Unfinished.ListTimes(),
             CanceledVersions = stored.CanceledVersions,
         };
 
@@ -190,7 +167,7 @@ internal static class RecordReader
 
     private static SavedPlan ToPlan(JobRecord record, JobState state)
     {
-        var plan = state.Plan ?? InferPlan(state);
+        var plan = state.Plan ?? new();
         // A periodic job that another leader skipped may be able to run on this node.
         var isSkipped =
             record.IsSkipped && state.Schedule.StartsWith(JobSchedule.PeriodPrefix, StringComparison.Ordinal);
@@ -200,20 +177,6 @@ internal static class RecordReader
             DueSince = GetDueSince(state with { LastRuns = record.Runs }),
             Schedule = state.Schedule,
             StartedRequest = state.RunRequest,
-        };
-    }
-
-    /// <summary>Earlier releases store no plan, and one time: that of the next run, whatever its reason.</summary>
-    private static SavedPlan InferPlan(JobState state)
-    {
-        // A manual job is never scheduled, so its next run can only be another attempt.
-        var isManual = state.Schedule == JobSchedule.Manual.ToString();
-        return new()
-        {
-            Scheduled = isManual ? null : state.NextRun,
-            RepeatAt = isManual ? state.NextRun : null,
-            Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
-            Crashes = state.Interrupted,
         };
     }
 }

@@ -30,11 +30,11 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? GracePeriod { get; init => field = value >= TimeSpan.Zero ? value : null; }
 
-    /// <summary>The term that created the record, or 0 if an earlier release has written it since.</summary>
+    /// <summary>The term that created the record, or 0 if that is unknown.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long FirstTerm { get; init; }
 
-    /// <summary>See <see cref="Outcomes.StoredVerdict"/>. Null for a service, and in earlier releases.</summary>
+    /// <summary>See <see cref="Outcomes.StoredVerdict"/>. Null for a service, and in an upgraded record.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsFailing { get; init; }
 
@@ -70,7 +70,7 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunningRetry? RunningRetry { get; init; }
 
-    /// <summary>An earlier release would take its ID for that of a retry, and skip the retries before it.</summary>
+    /// <summary>It is stored apart from a retry, because its ID belongs to another queue.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunningRetry? RunningBackfill { get; init => field = value?.Sanitize(); }
 

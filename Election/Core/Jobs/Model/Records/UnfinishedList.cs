@@ -4,7 +4,7 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>The stored list of a cron job's unfinished occurrences. Earlier releases leave its key alone.</summary>
+/// <summary>The stored list of a cron job's unfinished occurrences.</summary>
 /// <param name="Term">The last term that changed the list, or 0 if it has never been written.</param>
 /// <param name="Runs">One entry for each time, oldest first.</param>
 internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
@@ -16,7 +16,7 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
 
     public static UnfinishedList None { get; } = new(0, []);
 
-    /// <summary>A copy of <see cref="SavedPlan.ServedRetry"/>, which an earlier release would drop.</summary>
+    /// <summary>A copy of <see cref="SavedPlan.ServedRetry"/> that is written with the retry's outcome.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ServedRetry { get; init; }
 

@@ -3,9 +3,6 @@ namespace AspireElection.Jobs;
 /// <summary>Updates the list of unfinished occurrences from the other keys, which fail independently.</summary>
 internal static class UnfinishedReader
 {
-    /// <summary>Every valid cron expression has an occurrence within this time, or none at all.</summary>
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366 * 28);
-
     /// <summary>Completes the changes that the plan carries, and removes the successes in the history.</summary>
     public static UnfinishedList Complete(UnfinishedList stored, JobState? state, IReadOnlyList<PastRun> history)
     {
@@ -26,40 +23,10 @@ internal static class UnfinishedReader
         return stored.With(times, history, fallbackDetails);
     }
 
-    /// <summary>
-    /// Adds and removes the occurrences that an earlier release has run. Its history has no scheduled times, so each
-    /// run is attributed to the latest occurrence before its start.
-    /// </summary>
-    public static UnfinishedList Reconcile(JobRecord record, JobSchedule schedule)
-    {
-        var list = record.Unfinished;
-        var foreign = record.Runs.Where(run => run.ScheduledTime is null && run.Term > list.Term).ToList();
-        var canChangeList = list.Runs.Count > 0 || foreign.Exists(run => !run.HasSucceeded);
-        if (foreign.Count == 0 || !canChangeList)
-            return list;
-
-        // Runs under another schedule cannot be attributed to the occurrences of this one.
-        if (record.State?.Schedule != schedule.ToString())
-            return list;
-
-        var current = record.State.Plan?.Current;
-        var dated = foreign.Select(run => run with { ScheduledTime = Attribute(run, schedule, current) })
-            .Where(run => run.ScheduledTime is not null)
-            .ToList();
-        var times = list.ListTimes();
-        foreach (var attempts in dated.GroupBy(run => run.ScheduledTime!.Value))
-        {
-            var outcome = attempts.Any(run => run.HasSucceeded) ? PastRun.Done : attempts.Last().Outcome;
-            var count = attempts.Sum(run => run.Outcome == PastRun.Missed ? 0 : Math.Clamp(run.Retries, 0, 1000) + 1);
-            // The rules list the current run when they close it.
-            if (outcome == PastRun.Done || attempts.Key != current?.Time)
-                times = UnfinishedRun.Apply(times, new(attempts.Key, outcome, count));
-        }
-
-        // The term marks these runs as reconciled, also if they have changed nothing.
-        var reconciled = list.With(RemoveSuccesses(times, record.Runs), dated, foreign[^1]);
-        return reconciled with { Term = foreign.Max(run => run.Term) };
-    }
+    /// <summary>Only the last entry for a time counts, because a corrected clock can repeat an occurrence.</summary>
+    public static IReadOnlyList<UnfinishedRun> RemoveSuccesses(
+        IReadOnlyList<UnfinishedRun> times, IReadOnlyList<PastRun> history) =>
+        [.. times.Where(run => history.LastOrDefault(entry => entry.ScheduledTime == run.Time)?.HasSucceeded != true)];
 
     /// <summary>Returns the stored entries, with a run that has not succeeded and is still being attempted.</summary>
     public static IReadOnlyList<PastRun> ForDisplay(JobRecord record)
@@ -94,25 +61,5 @@ internal static class UnfinishedReader
         var whole = history.LastOrDefault(run =>
             run.ScheduledTime == listed.ScheduledTime && run.Started == listed.Started);
         return (whole ?? listed) with { Outcome = listed.Outcome, Attempts = listed.Attempts, MissedCount = 0 };
-    }
-
-    /// <summary>Only the last entry for a time counts, because a corrected clock can repeat an occurrence.</summary>
-    private static IReadOnlyList<UnfinishedRun> RemoveSuccesses(
-        IReadOnlyList<UnfinishedRun> times, IReadOnlyList<PastRun> history) =>
-        [.. times.Where(run => history.LastOrDefault(entry => entry.ScheduledTime == run.Time)?.HasSucceeded != true)];
-
-    /// <summary>Returns the occurrence for which an earlier release has started a run, or null if none fits.</summary>
-    private static DateTimeOffset? Attribute(PastRun run, JobSchedule schedule, SavedRun? current)
-    {
-        if (JobState.NullIfImplausible(run.FirstStarted ?? run.Started) is not { } started)
-            return null;
-
-        var isAttemptOfCurrentRun = started >= current?.Time && !run.HasSucceeded;
-        if (isAttemptOfCurrentRun)
-            return current!.IsScheduled ? current.Time : null;
-
-        return schedule.NextAfter(started - MaxInterval) is { } first && first <= started
-            ? schedule.LatestDue(first, started)
-            : null;
     }
 }

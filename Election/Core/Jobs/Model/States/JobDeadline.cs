@@ -20,13 +20,11 @@ internal sealed record JobDeadline(DateTimeOffset DueAt, TimeSpan GracePeriod)
         if (state.Schedule == JobState.ServiceSchedule || state.Schedule == JobSchedule.Manual.ToString())
             return null;
 
-        // Earlier releases store no plan, only the time of the next run.
-        var nextScheduled = state.Plan is { } plan ? plan.Scheduled : state.NextRun;
-        var dueAt = RecordReader.GetDueSince(state) ?? nextScheduled;
+        var dueAt = RecordReader.GetDueSince(state) ?? state.Plan?.Scheduled;
         if (dueAt is null)
             return null;
 
-        var limit = FindFirstAttemptLimit(state, dueAt.Value);
+        var limit = state.Status == LeaderJobStatus.Running ? state.Plan?.FirstAttemptUntil : null;
         return new(dueAt.Value, state.Plan?.GracePeriod ?? MaxGracePeriod)
         {
             FirstAttempt = limit is { } until ? (state.LastTerm, until) : null,
@@ -61,21 +59,4 @@ internal sealed record JobDeadline(DateTimeOffset DueAt, TimeSpan GracePeriod)
     /// <summary>A run that was due while the job was paused or disabled is not missing.</summary>
     public JobDeadline NotBefore(DateTimeOffset? resumedAt) =>
         resumedAt > DueAt ? this with { DueAt = resumedAt.Value } : this;
-
-    /// <summary>Returns until when a running attempt keeps the job from being overdue, or null if none does.</summary>
-    private static DateTimeOffset? FindFirstAttemptLimit(JobState state, DateTimeOffset dueAt)
-    {
-        if (state.Status != LeaderJobStatus.Running)
-            return null;
-
-        if (state.Plan is { } plan)
-            return plan.FirstAttemptUntil;
-
-        // Earlier releases store no limit, so their first attempt may last until the next run.
-        var isFirstAttempt = state.LastRun == dueAt;
-        if (!isFirstAttempt)
-            return null;
-
-        return state.NextRun ?? DateTimeOffset.MaxValue;
-    }
 }

@@ -141,20 +141,17 @@ public sealed record JobState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long RunRequest { get; init; }
 
-    /// <summary>When the run was requested, or null if no request has started it. Earlier releases drop it.</summary>
+    /// <summary>When the run was requested, or null if no request has started it.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal DateTimeOffset? RequestedAt { get; init; }
 
-    /// <summary>The last run request that a success has followed, or 0. Earlier releases drop it.</summary>
+    /// <summary>The last run request that a success has followed, or 0.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long SucceededRequest { get; init; }
 
-    /// <summary>
-    /// Null in states that the application receives, and if an earlier release wrote the state. Such a release reads
-    /// only <see cref="NextRun"/>, and drops the plan when it writes.
-    /// </summary>
+    /// <summary>Null in states that the application receives, and before a job's first record.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal SavedPlan? Plan { get; init; }

@@ -28,8 +28,8 @@ public sealed record PastRun
     public required DateTimeOffset Started { get; init; }
 
     /// <summary>
-    /// Gets the <see cref="JobContext.ScheduledTime"/> of the run. The value is null for a hosted service, or if a
-    /// leader of an earlier release has written the history since.
+    /// Gets the <see cref="JobContext.ScheduledTime"/> of the run. The value is null for a hosted service, or if an
+    /// earlier release has recorded the run without it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ScheduledTime { get; init; }

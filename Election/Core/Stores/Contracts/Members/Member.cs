@@ -26,7 +26,7 @@ public sealed record Member(
     DateTimeOffset LastHeartbeat = default)
 {
     /// <summary>
-    /// A standby node is recorded as an observer with this priority, which every store and every release can represent.
+    /// A standby node is recorded as an observer with this priority, which every store can represent.
     /// </summary>
     internal const int StandbyPriority = int.MinValue;
 

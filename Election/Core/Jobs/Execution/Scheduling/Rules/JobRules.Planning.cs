@@ -77,7 +77,7 @@ internal static partial class JobRules
         {
             { State: RunState.Running } => Interrupt(plan, repeats, now),
             { State: RunState.WaitingAfterInterruption } when repeats => KeepInterruptedRequest(plan),
-            // An earlier release closes a run without listing it.
+            // An upgraded record can have a closed run that is not listed.
             { IsOpen: false } closed when plan.Unfinished.All(run => run.Time != closed.Time) =>
                 ListAsUnfinished(plan, closed),
             _ => plan,

@@ -81,7 +81,7 @@ internal static partial class JobRules
         if (HasDueOccurrence(plan, now) && storedDueTime is { } seen)
         {
             var cancelsDueRun = cancel.Covers(RunIds.OfDueTime(seen.Wall));
-            // Later occurrences stay due. Earlier releases do not store the time of a cancel.
+            // Later occurrences stay due. A stored cancel may lack its time.
             var canceledThrough = cancel.At ?? seen.Wall;
             if (cancelsDueRun)
                 plan = CancelDueOccurrences(plan, canceledThrough, now);

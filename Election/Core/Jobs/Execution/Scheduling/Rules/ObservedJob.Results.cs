@@ -18,7 +18,7 @@ internal sealed partial record ObservedJob
         if (!hasEverSucceeded || IsDown)
             return false;
 
-        // A cancel clears the count of failures, which the earliest releases do not store. It includes crashes.
+        // A cancel clears the count of failures, which includes crashes. A plan without a verdict has no count.
         var isCleared = Plan.IsFailing is not null && Plan.FailedRuns <= Plan.Crashes;
         return isCleared || PastRun.LastFailureOf(Record.Runs) is null;
     }
@@ -54,7 +54,7 @@ internal sealed partial record ObservedJob
         if (OwnRuns.Any(run => run.HasSucceeded && run.Started == seenStart))
             return PastRun.Done;
 
-        // Earlier releases record no open run, and a run-once job stays open for the next term after its last failure.
+        // A run-once job stays open for the next term after its last failure.
         if (IsDown && Record.State!.NextRun is null)
             return PastRun.Failed;
 

@@ -18,9 +18,6 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <summary>Whether an attempt has started and has no result. The retry of an earlier occurrence is none.</summary>
     public bool IsRunning => Record.State?.Status == LeaderJobStatus.Running;
 
-    /// <summary>Whether a release is running the job that records no run, which a cancel could name.</summary>
-    public bool HasUnnamedRun => IsRunning && Current is null;
-
     /// <summary>A leader that lacks the job records no resume, so the later command decides.</summary>
     public bool IsPaused => PauseCommand.Later(Record.Control.Pause, Commands.Pause) is { IsPaused: true };
 

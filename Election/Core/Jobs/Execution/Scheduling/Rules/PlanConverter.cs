@@ -1,6 +1,6 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Converts between a <see cref="JobPlan"/> and its stored form, which earlier releases share.</summary>
+/// <summary>Converts between a <see cref="JobPlan"/> and its stored form.</summary>
 internal static class PlanConverter
 {
     public static SavedPlan Save(JobPlan plan) => new()
@@ -34,7 +34,7 @@ internal static class PlanConverter
         return new(schedule, saved.Control)
         {
             Scheduled = saved.Scheduled is { } scheduled ? new DueTime(scheduled) : null,
-            Current = LoadCurrent(past, schedule, policy, now),
+            Current = LoadCurrent(past, policy, now),
             Requests = new()
             {
                 Known = Math.Max(saved.StartedRequest, saved.Control.RunRequest),
@@ -92,9 +92,9 @@ internal static class PlanConverter
             Attempts = retry.Attempt.Attempts,
         };
 
-    private static JobRun? LoadCurrent(JobHistory past, JobSchedule schedule, JobRetry policy, Moment now)
+    private static JobRun? LoadCurrent(JobHistory past, JobRetry policy, Moment now)
     {
-        if ((past.Plan.Current ?? Infer(past, schedule, now)) is not { } run)
+        if ((past.Plan.Current ?? Infer(past, now)) is not { } run)
             return null;
 
         var loaded = Load(run, past.Plan, past.HasCrashed, past.WasInterrupted);
@@ -116,19 +116,9 @@ internal static class PlanConverter
         return wasInterrupted ? RunState.Interrupted : RunState.Failed;
     }
 
-    /// <summary>Earlier releases record only since when a success is missing, and when the last run started.</summary>
-    private static SavedRun? Infer(JobHistory past, JobSchedule schedule, Moment now)
+    /// <summary>A plan without a current run, such as a service's, can still show an open attempt.</summary>
+    private static SavedRun? Infer(JobHistory past, Moment now)
     {
-        // Every release that stores its current run also stores whether the job is failing.
-        var isFromEarlierRelease = past.Plan.IsFailing is null;
-        var hasUnsuccessfulAttempt = past.Plan.DueSince <= past.LastRun;
-        if (isFromEarlierRelease && hasUnsuccessfulAttempt)
-        {
-            var last = past.LastRun!.Value;
-            var due = schedule.IsCron ? schedule.LatestDue(past.Plan.DueSince!.Value, last) : last;
-            return new(RunIds.OfDueTime(due), due) { IsScheduled = true, Attempts = Math.Max(past.Plan.Failures, 1) };
-        }
-
         var isOpen = past.HasCrashed || past.Plan.RepeatAt is not null;
         return isOpen ? new(RunIds.OfDueTime(now.Wall), now.Wall) { IsRequested = true } : null;
     }

@@ -2,7 +2,7 @@ namespace AspireElection.Jobs;
 
 /// <summary>
 /// An operator's retries and backfills of cron occurrences. The stored commands are the queue, and each job or
-/// partition records only how far it has come. It does so for each kind, because earlier releases serve only retries.
+/// partition records only how far it has come. It does so for each kind, because each has its own key.
 /// </summary>
 internal sealed record RetryQueue
 {

@@ -55,6 +55,10 @@ internal sealed class StoredJob
     public StoredJob WithoutNewFields()
     {
         Dictionary<string, string> entries = new(_entries);
+        // A store that was rolled back to that release has the canceled versions under a separate key.
+        if (JsonNode.Parse(entries.GetValueOrDefault(StateKey, "{}"))!["plan"]?["canceledVersions"] is { } canceled)
+            entries[StateKey + "/canceled"] = canceled.ToJsonString();
+
         Rewrite(StateKey, state => Keep(state["plan"], PlanFields));
         Rewrite(RunsKey, runs => runs.AsArray().ToList().ForEach(run => Keep(run, RunFields)));
         Rewrite(ControlKey, control => Keep(control, ControlFields));
