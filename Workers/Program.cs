@@ -11,10 +11,7 @@ builder.AddServiceDefaults();
 builder.AddRedisClient("redis");
 builder.AddNpgsqlDataSource("postgres");
 
-// The cache loads nothing before the migrations, so the worker can listen and report its health while they run. If an
-// endpoint queries the database directly, remove this option.
-var election = builder.AddElection(
-    builder.Configuration["LOCK_NAME"] ?? "leader-election-demo", options => options.WaitForMigrations = false);
+var election = builder.AddElection(builder.Configuration["LOCK_NAME"] ?? "leader-election-demo");
 if (builder.Configuration["ELECTION_STORE"] == "postgres")
     election.UsePostgres(); // An advisory lock.
 else

@@ -6,7 +6,7 @@ namespace AspireElection.Workers;
 /// Handles a stop signal that arrives before the host has registered its own handlers. By default the process would
 /// exit with the signal's code, as if it had crashed. It holds no lease yet, so it can exit immediately with code 0.
 /// </summary>
-internal sealed class EarlyStop : IHostedService, IDisposable
+internal sealed class EarlyStop : IHostedLifecycleService, IDisposable
 {
     private readonly PosixSignalRegistration[] _signals =
     [
@@ -15,16 +15,24 @@ internal sealed class EarlyStop : IHostedService, IDisposable
     ];
 
     /// <summary>
-    /// Unregisters the early stop-signal handlers. The host handles signals from now on and resigns before it stops;
-    /// elections start only after all hosted services have started.
+    /// Unregisters the early stop-signal handlers. The host handles signals from now on, so a worker that is stopped
+    /// during its migrations releases the migration lease.
     /// </summary>
-    public Task StartAsync(CancellationToken cancellationToken)
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
         Dispose();
         return Task.CompletedTask;
     }
 
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public void Dispose()
     {

@@ -19,9 +19,11 @@ internal static class ServerAddress
     {
         if (server.Features.Get<IServerAddressesFeature>()?.Addresses is not { Count: > 0 } addresses)
             return null;
-        // Other nodes cannot connect to a Unix socket or a named pipe.
-        var bound =
-            addresses.Select(BindingAddress.Parse).Where(b => b is { IsUnixPipe: false, IsNamedPipe: false }).ToList();
+        // Other nodes cannot connect to a Unix socket or a named pipe. A starting server lists the port 0 until it has
+        // chosen one.
+        var bound = addresses.Select(BindingAddress.Parse)
+            .Where(b => b is { IsUnixPipe: false, IsNamedPipe: false, Port: not 0 })
+            .ToList();
         if (bound.Count == 0)
             return null;
         // A loopback address is advertised only if there is no other.

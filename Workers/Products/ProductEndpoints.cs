@@ -22,7 +22,7 @@ internal static class ProductEndpoints
         catch (Exception exception)
             when (exception is DbException or SocketException or TimeoutException or OperationCanceledException)
         {
-            // The database is unavailable or not migrated yet, or the worker is stopping.
+            // The database is unavailable or has lost its tables, or the worker is stopping.
             return Results.Text(
                 "The cache is not warm yet; see the job cache-warming\n",
                 statusCode: StatusCodes.Status503ServiceUnavailable);

@@ -73,7 +73,7 @@ spec:
           ports:
             - name: http
               containerPort: 8080
-          # By default, an application listens only after its migrations. This allows them 10 minutes.
+          # A worker listens only after its migrations. This allows them 10 minutes.
           startupProbe:
             httpGet:
               path: /alive

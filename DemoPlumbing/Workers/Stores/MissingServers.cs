@@ -16,9 +16,11 @@ internal static class MissingServers
 {
     public static void AdaptToServers(this ElectionBuilder election, WorkerSettings settings)
     {
-        // Without a data source, the SQL migrations report that they are skipped.
         if (settings.Store.Addresses.Postgres is null)
+        {
             election.Services.RemoveAll<NpgsqlDataSource>();
+            SkipMigrationsWithoutDatabase(election.Services);
+        }
 
         if (settings.Sqlite is { } sqlite)
             UseSqlite(election, sqlite);
@@ -67,6 +69,25 @@ internal static class MissingServers
             version: null);
     }
 
+    /// <summary>The host would refuse to start with SQL files that have no database.</summary>
+    private static void SkipMigrationsWithoutDatabase(IServiceCollection services)
+    {
+        foreach (var service in services.Where(service => service.ServiceType == typeof(ILeaderJob)).ToList())
+        {
+            if (service is not { IsKeyedService: true, KeyedImplementationFactory: { } create })
+                continue;
+
+            services[services.IndexOf(service)] = ServiceDescriptor.KeyedSingleton(
+                service.ServiceKey, (provider, key) => SkipIfWithoutDatabase((ILeaderJob)create(provider, key)));
+        }
+    }
+
+    private static ILeaderJob SkipIfWithoutDatabase(ILeaderJob job) =>
+        job is MigrationJob { SkipReason: { } reason } ? Skip(job, reason) : job;
+
+    private static DelegateJob Skip(ILeaderJob job, string reason) =>
+        new(job.Name, job.Schedule, JobRetry.Default, (_, _) => Task.FromResult(JobOutcome.Skipped(reason)));
+
     private static void SkipCacheWarming(ElectionBuilder election)
     {
         var services = election.Services;
@@ -74,14 +95,13 @@ internal static class MissingServers
         var names = services.RemoveWhere(type => type.Namespace == typeof(WarmCache<>).Namespace)
             .Select(service => service.ServiceKey).ToHashSet();
         services.RemoveAllKeyed<IReplicaCache>(election.Election);
-        // The reason is the same whether the database or Redis is missing, because clients parse job states.
-        var outcome = Task.FromResult(JobOutcome.Skipped("no database"));
         foreach (var service in services.Where(service => service.IsKeyedService).ToList())
         {
             if (service.KeyedImplementationInstance is not ILeaderJob job || !names.Contains(job.Name))
                 continue;
 
-            var skipped = new DelegateJob(job.Name, job.Schedule, JobRetry.Default, (_, _) => outcome);
+            // The reason is the same whether the database or Redis is missing, because clients parse job states.
+            var skipped = Skip(job, "no database");
             services[services.IndexOf(service)] =
                 ServiceDescriptor.KeyedSingleton<ILeaderJob>(service.ServiceKey, skipped);
         }

@@ -30,11 +30,7 @@ internal static class BusyCommand
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders().AddProvider(new EventPrinter());
-        var election = builder.AddElection("shop", options =>
-        {
-            options.NodeId = $"node-{Environment.ProcessId}";
-            options.WaitForMigrations = false;
-        });
+        var election = builder.AddElection("shop", options => options.NodeId = $"node-{Environment.ProcessId}");
         await UseStoreAsync(election, arguments[0], builder.Configuration);
         var work = new BlockingWork(TimeSpan.FromSeconds(int.Parse(arguments[2], CultureInfo.InvariantCulture)));
         AddWork(election, arguments[1], work);

@@ -19,8 +19,7 @@ internal static class MigrateCommand
         var name = $"shop-{Guid.NewGuid():N}";
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
-        var election = builder.AddElection(name, options => options.WaitForMigrations = false)
-            .UsePostgres(options => options.ConnectionString = connectionString);
+        var election = builder.AddElection(name).UsePostgres(options => options.ConnectionString = connectionString);
         election.AddSqlMigrations(_ =>
         [
             new($"{name}-1.sql", $"SELECT '{name}'"),
@@ -30,20 +29,27 @@ internal static class MigrateCommand
             election.UseInProcess();
 
         using var host = builder.Build();
-        await host.StartAsync();
-        Console.Write(await WaitForOutcomeAsync(host.GetElection(name)));
+        using var abandon = new CancellationTokenSource();
+        // The start does not end while the migrations fail.
+        var start = host.StartAsync(abandon.Token);
+        Console.Write(await WaitForOutcomeAsync(host.GetElection(name), start));
+        await abandon.CancelAsync();
+        await Task.WhenAny(start);
         await host.StopAsync();
         return 0;
     }
 
-    private static async Task<string> WaitForOutcomeAsync(Candidate node)
+    private static async Task<string> WaitForOutcomeAsync(Candidate node, Task start)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (true)
         {
-            var job = node.IsLeader ? (await node.GetJobsAsync(limit.Token)).SingleOrDefault() : null;
-            if (job?.Status == LeaderJobStatus.Done)
+            if (start.IsFaulted)
+                await start;
+
+            var job = await TryReadJobAsync(node, limit.Token);
+            if (node.IsLeader && job?.Status == LeaderJobStatus.Done)
                 return Migrated;
 
             var error = node.StoreError ?? job?.LastError;
@@ -51,6 +57,19 @@ internal static class MigrateCommand
                 return error;
 
             await poll.WaitForNextTickAsync(limit.Token);
+        }
+    }
+
+    private static async Task<JobState?> TryReadJobAsync(Candidate node, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await node.GetJobsAsync(cancellationToken)).SingleOrDefault();
+        }
+        catch (StoreUnavailableException)
+        {
+            // The candidate reports the cause as its store error.
+            return null;
         }
     }
 

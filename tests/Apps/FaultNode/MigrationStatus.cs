@@ -10,7 +10,6 @@ internal static class MigrationStatus
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
-    /// <summary>A request starts the migrations, so send it only to a process that has led.</summary>
     public static void Map(WebApplication app, string election) =>
         app.MapGet(Path, () => HasMigratedAsync(app.GetElection(election)));
 

@@ -37,7 +37,8 @@ internal static class Program
             return await MigrateCommand.RunAsync(migrateStore, connectionString);
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
-        var app = TestWorker.Build(settings, new LineWriter(Console.OpenStandardOutput()), Extend);
+        var lines = new LineWriter(Console.OpenStandardOutput());
+        var app = TestWorker.Build(settings, lines, election => AddMigrations(election, settings), Extend);
         Starvation.Map(app);
         WritingJob.MapDrain(app);
         MigrationStatus.Map(app, settings.LockName);
@@ -46,14 +47,26 @@ internal static class Program
         return Environment.ExitCode;
     }
 
+    /// <summary>
+    /// A node without a database gets a step with a version, so that its start also waits for a migration. On the
+    /// quorum store, a start never waits.
+    /// </summary>
+    private static void AddMigrations(ElectionBuilder election, WorkerSettings settings)
+    {
+        if (Environment.GetEnvironmentVariable(Variables.Migrations) is { } folder)
+            election.AddSqlMigrations(_ => SqlMigration.InFolder(folder));
+        else if (settings.Store.Addresses.Postgres is null && settings.Quorum is null)
+            election.AddMigrations<IServiceProvider>((_, _) => Task.CompletedTask, version: "1");
+        else
+            TestWorker.AddDemoMigrations(election);
+    }
+
     private static void Extend(ElectionBuilder election)
     {
         if (Environment.GetEnvironmentVariable(Variables.SqlStore) is { } database)
             election.UseSql(_ => SqlLocation.Parse(database).CreateConnection(), SqlLocation.Configure);
         if (Environment.GetEnvironmentVariable(Variables.BlobStore) is { } account)
             election.UseAzureBlob(options => options.ConnectionString = account);
-        if (Environment.GetEnvironmentVariable(Variables.Migrations) is { } folder)
-            election.Services.AddSingleton(SqlMigration.InFolder(folder));
         election.Services.AddSingleton(services => IRegister.Open(
             Environment.GetEnvironmentVariable(Variables.Register),
             services.GetRequiredKeyedService<IElectionStore>(election.Election)));

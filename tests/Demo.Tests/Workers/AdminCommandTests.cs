@@ -17,10 +17,15 @@ public sealed class AdminCommandTests : IDisposable
     [Fact]
     public async Task Resign_requires_the_admin_token_and_is_accepted_only_by_the_leader()
     {
+        string[] variables =
+        [
+            $"ELECTION_ADMIN_TOKEN={Token}",
+            $"ConnectionStrings__sqlite=Data Source={Path.Combine(_folder.Path, "products.db")};Pooling=false",
+        ];
         await using var first = await WorkerInProcess.StartLeaderAsync(
-            $"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
+            $"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", variables);
         await using var second = await WorkerInProcess.StartAsync(
-            $"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
+            $"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", variables);
         const string Resign = "/election/leader-election-demo/resign";
         await first.WaitForMembersAsync(2);
 
@@ -47,8 +52,7 @@ public sealed class AdminCommandTests : IDisposable
     private static async Task AssertRunJobAsync(WorkerInProcess leader, WorkerInProcess follower)
     {
         const string Run = "/election/leader-election-demo/jobs/migrations/run";
-        await Wait.UntilAsync(
-            async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "the job has run once");
+        await Wait.UntilAsync(async () => await StateAsync() == "done", "the job has run once");
         Assert.Equal(401, await leader.PostAsync(Run, null));
         Assert.Equal(202, await follower.PostAsync(Run, Token));
         Assert.Equal(409, await follower.PostAsync($"{Commands}/jobs/migrations/pause", Token));

@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using AspireElection.AspNetCore;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Workers;
 
@@ -21,6 +24,23 @@ public sealed class OwnAddressTests
         Assert.Equal(
             address.Replace("PORT", $"{worker.Http.BaseAddress!.Port}", StringComparison.Ordinal),
             leader.GetProperty("address").GetString());
+    }
+
+    /// <summary>
+    /// A starting host lists its configured addresses before it binds them. A node that has waited for its migrations
+    /// is already sending heartbeats by then.
+    /// </summary>
+    [Fact]
+    public async Task A_node_advertises_no_address_until_its_server_has_chosen_a_port()
+    {
+        await using var app = WebApplication.CreateSlimBuilder().Build();
+        var server = app.Services.GetRequiredService<IServer>();
+        app.Urls.Add("http://127.0.0.1:0");
+        Assert.Null(ServerAddress.Resolve(server));
+
+        await app.StartAsync();
+
+        Assert.Equal(app.Urls.Single(), ServerAddress.Resolve(server));
     }
 
     [Fact]

@@ -21,6 +21,7 @@ public sealed class MigrationRecoveryTests
         await using var lockTable = new NpgsqlCommand("LOCK TABLE applied_migrations", connection, transaction);
         await lockTable.ExecuteNonQueryAsync();
         cluster.Nodes[0].Process.Kill();
+        // The start regards the blocked check as an outage of the database, and continues without it.
         await cluster.RestoreAsync();
 
         var runsAfter = CountRunsAfterJobCheckAsync(cluster);

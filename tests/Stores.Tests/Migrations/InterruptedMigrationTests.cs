@@ -5,7 +5,8 @@ using AspireElection.Tests.Faults.Harness;
 namespace AspireElection.Tests.Migrations;
 
 /// <summary>
-/// Each of three migrations takes effect exactly once, even if the database restarts or the leader dies while they run.
+/// Each of three migrations takes effect exactly once, even if the database restarts or the migrating node dies while
+/// they run.
 /// </summary>
 [Suite(TestSuite.Faults)]
 public sealed class InterruptedMigrationTests
@@ -24,12 +25,12 @@ public sealed class InterruptedMigrationTests
 
     [Theory]
     [InlineData("before", "database restarted")]
-    [InlineData("before", "leader killed")]
+    [InlineData("before", "migrator killed")]
     [InlineData("middle", "database restarted")]
-    [InlineData("middle", "leader killed")]
+    [InlineData("middle", "migrator killed")]
     [InlineData("after", "database killed")]
-    [InlineData("after", "leader killed")]
-    public Task Each_migration_takes_effect_once_if_the_database_restarts_or_the_leader_is_killed(
+    [InlineData("after", "migrator killed")]
+    public Task Each_migration_takes_effect_once_if_the_database_restarts_or_the_migrator_is_killed(
         string moment, string fault) =>
         RunAsync(moment, fault);
 
@@ -48,7 +49,7 @@ public sealed class InterruptedMigrationTests
                 _ => Second,
             });
         await WriteAsync(folder, "0003_third.sql", moment == "after" ? $"{WaitAtGate}; {Third}" : Third);
-        await using var cluster = await Cluster.StartAsync(
+        await using var cluster = await Cluster.LaunchAsync(
             "postgres", LeaseDuration, 3, sameId: false, $"{Variables.Migrations}={folder.Path}");
         var testbed = (PostgresTestbed)cluster.Testbed;
         await UntilAsync(
@@ -57,10 +58,10 @@ public sealed class InterruptedMigrationTests
                     "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0,
             "a migration is blocked at the gate");
 
-        var leader = await cluster.WaitForLeaderAsync();
-        if (fault == "leader killed")
+        Assert.All(cluster.Nodes, node => Assert.Null(node.Process.Address));
+        if (fault == "migrator killed")
         {
-            leader.Process.Kill();
+            (await FindMigratorAsync(cluster)).Process.Kill();
             await testbed.OpenGateAsync();
         }
         else
@@ -79,6 +80,15 @@ public sealed class InterruptedMigrationTests
         Assert.Equal(3L, await testbed.QueryAsync<long>("SELECT count(*) FROM applied_migrations"));
         await cluster.CheckJobsAsync();
         Assert.True(cluster.Recording.Problems() is [], string.Join('\n', cluster.Recording.Problems()));
+    }
+
+    private static async Task<Node> FindMigratorAsync(Cluster cluster)
+    {
+        await using var store = await cluster.Testbed.OpenStoreAsync();
+        using var timeout = new CancellationTokenSource(Limit);
+        var held = await store.ObserveAsync($"{Testbed.Election}.migrations", timeout.Token)
+            .FirstAsync(sighting => sighting.Leader is not null, timeout.Token);
+        return cluster.Nodes.Single(node => node.NodeId == held.Leader!.NodeId);
     }
 
     private static Task WriteAsync(LockFolder folder, string file, string sql) =>

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using AspireElection.Tests.Servers;
+using Npgsql;
+using StackExchange.Redis;
 
 namespace AspireElection.Tests.Workers;
 
@@ -78,19 +80,62 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await UntilJobAsync(worker, "migrations", j => j.GetProperty("state").GetString() == "done");
     }
 
-    [Fact, AlsoTimed]
-    public Task A_worker_waits_for_PostgreSQL_that_is_unavailable_at_startup() => AssertWaitsForServerAsync("postgres");
-
-    [Fact, AlsoTimed]
-    public Task A_worker_waits_for_Redis_that_is_unavailable_at_startup() => AssertWaitsForServerAsync("redis");
-
-    private static async Task AssertWaitsForServerAsync(string store)
+    [Fact]
+    public async Task A_worker_listens_only_after_it_has_migrated_PostgreSQL_that_is_unavailable_at_startup()
     {
-        await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
+        await using var server = new PostgresServer();
+        await using var worker = new WorkerProcess(
+            "--node-id n1 --lease-duration 3s", $"ConnectionStrings__postgres={server.ConnectionString}");
+        await Wait.UntilAsync(
+            () => worker.Errors.Any(line => line.Contains($"127.0.0.1:{server.Port}", StringComparison.Ordinal)),
+            "the log names PostgreSQL",
+            () => string.Join('\n', worker.Errors),
+            WorkerProcess.StartTimeout);
+        Assert.DoesNotContain(worker.Output, line => line.StartsWith("listening: ", StringComparison.Ordinal));
+
+        await server.StartAsync();
+        await worker.WaitUntilListeningAsync();
+
+        Assert.Equal(4L, await server.QueryAsync("SELECT count(*) FROM products"));
+        await Wait.UntilAsync(() => worker.BecameLeader, "the worker becomes the leader");
+        Assert.DoesNotContain(worker.Errors, line => line.Contains(server.Password, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_worker_that_is_stopped_during_its_migrations_releases_the_migration_lease()
+    {
+        await using var server = new PostgresServer();
+        await server.StartAsync();
+        await using var blocker = new NpgsqlConnection(server.ConnectionString);
+        await blocker.OpenAsync();
+        await using var createTable = new NpgsqlCommand("BEGIN; CREATE TABLE products ()", blocker);
+        await createTable.ExecuteNonQueryAsync();
+        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
+        await using var worker = new WorkerProcess(
+            "--store redis --node-id n1 --lock-name stopped --lease-duration 60s",
+            $"ConnectionStrings__redis={redis.ConnectionString}",
+            $"ConnectionStrings__postgres={server.ConnectionString}");
+        await Wait.UntilAsync(
+            async () => await server.QueryAsync("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted") is true,
+            "a migration is blocked",
+            within: WorkerProcess.StartTimeout);
+        const string LeaseKey = "election:{stopped.migrations}:seat";
+        Assert.True(await client.GetDatabase().KeyExistsAsync(LeaseKey));
+
+        worker.Stop();
+
+        Assert.Equal(0, await worker.WaitForExitAsync());
+        Assert.False(await client.GetDatabase().KeyExistsAsync(LeaseKey));
+    }
+
+    [Fact, AlsoTimed]
+    public async Task A_worker_without_a_database_listens_while_Redis_is_unavailable_at_startup()
+    {
+        await using var server = new RedisServer();
         var stopwatch = Stopwatch.StartNew();
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--node-id n1 --lease-duration 3s --lock-name outage",
-            $"ConnectionStrings__{store}={server.ConnectionString}");
+            "--node-id n1 --lease-duration 3s --lock-name outage",
+            $"ConnectionStrings__redis={server.ConnectionString}");
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(3), stopwatch.Elapsed, "The first HTTP response");
         await Wait.UntilAsync(

@@ -54,8 +54,7 @@ public sealed class EditedDemoTests : IDisposable
     private void EditWorker()
     {
         demo.Replace(Worker, "\"cache-warming\"", "\"catalog\"");
-        demo.Replace(Worker, "\"leader-election-demo\"", "\"shop\"");
-        demo.Replace(Worker, "options.WaitForMigrations = false", "options.Priority = 7");
+        demo.Replace(Worker, "\"leader-election-demo\"", "\"shop\", options => options.Priority = 7");
         demo.Write("Workers/appsettings.Development.json", """{ "AspireElection": { "LeaseDuration": "30m" } }""");
         demo.Write("Workers/Migrations/0004_tea.sql", "INSERT INTO products (name, price_cents) VALUES ('Tea', 1);");
     }

@@ -31,32 +31,28 @@ public sealed class LeaderElectionTests
 
     [Fact, Suite(TestSuite.Topology)]
     public Task On_etcd_three_replicas_run_migrations_once_and_replace_a_leader_that_resigns_or_stops() =>
-        ElectMigrateAndStopAsync("etcd", maxRuns: 1);
+        ElectMigrateAndStopAsync("etcd");
 
-    /// <summary>
-    /// On these stores the replicas have partitions, so each one migrates if the leader takes longer than four seconds.
-    /// </summary>
     [Theory, Suite(TestSuite.Topology), AlsoTimed]
     [InlineData("redis")]
     [InlineData("postgres")]
     public Task Three_replicas_apply_each_migration_once_and_replace_a_leader_that_resigns_or_stops(string store) =>
-        ElectMigrateAndStopAsync(store, maxRuns: 3);
+        ElectMigrateAndStopAsync(store);
 
-    private static async Task ElectMigrateAndStopAsync(string store, int maxRuns)
+    private static async Task ElectMigrateAndStopAsync(string store)
     {
         // With the demo's schedule, the test would wait up to a minute for the cron job.
         await using var topology = await RunningTopology.StartAsync(
             ["--store", store],
             worker => worker.WithEnvironment("AspireElection__Jobs__report__Schedule", "*/5 * * * * *"));
 
-        // A leader that is elected before the migrations have succeeded runs them too.
-        await MigrationsAsync(topology, await topology.WaitForAgreementAsync(replicas: 3), maxRuns);
+        await MigrationsAsync(topology, await topology.WaitForAgreementAsync(replicas: 3));
         await ResignCheck.CheckAsync(topology);
         var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = before.Single(v => v.IsLeader);
         Assert.All(before, v => Assert.Equal(store, v.Store));
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
-        var migrated = await MigrationsAsync(topology, before, maxRuns);
+        var migrated = await MigrationsAsync(topology, before);
 
         var stop = await topology.Application.ResourceCommands.ExecuteCommandAsync(
             leader.NodeId, KnownResourceCommands.StopCommand);
@@ -65,7 +61,7 @@ public sealed class LeaderElectionTests
 
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
-        Assert.Equal(migrated, await MigrationsAsync(topology, after, maxRuns));
+        Assert.Equal(migrated, await MigrationsAsync(topology, after));
         await topology.WaitForJobsAsync(successor, "the cron job has succeeded", jobs =>
             jobs.Any(j => j is { Job: "report", Runs: > 0, LastError: null }));
         await AssertWarmCacheAsync(topology, after);
@@ -143,18 +139,18 @@ public sealed class LeaderElectionTests
             .WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>
-    /// Returns the applied migrations and their terms from the database, and asserts that each replica reports at most
-    /// <paramref name="maxRuns"/> runs of the migrations job in the whole cluster.
+    /// Returns the applied migrations and their terms from the database, and asserts that each replica reports one
+    /// run of the migrations job in the whole cluster.
     /// </summary>
     private static async Task<string[]> MigrationsAsync(
-        RunningTopology topology, IReadOnlyList<ElectionView> replicas, int maxRuns)
+        RunningTopology topology, IReadOnlyList<ElectionView> replicas)
     {
         foreach (var replica in replicas)
         {
             var jobs = await topology.WaitForJobsAsync(replica, "migrations have run", all =>
                 all.Any(j => j is { Job: "migrations", Runs: > 0 }));
             var migrations = jobs.Single(j => j.Job == "migrations");
-            Assert.InRange(migrations.Runs, 1, maxRuns);
+            Assert.Equal(1, migrations.Runs);
             Assert.Null(migrations.LastError);
         }
 

@@ -52,6 +52,28 @@ internal sealed class Cluster : IAsyncDisposable
     public static async Task<Cluster> StartAsync(
         string store, TimeSpan leaseDuration, int nodes = 3, bool sameId = false, params string[] variables)
     {
+        var cluster = await LaunchAsync(store, leaseDuration, nodes, sameId, variables);
+        try
+        {
+            await Task.WhenAll(cluster._nodes.Select(n => n.Process.WaitUntilListeningAsync()));
+            await cluster.WaitForLeaderAsync();
+            // Let the run-once job finish before any fault: if a leader is killed after the job takes effect but before
+            // it is recorded as done, repeating the job is correct.
+            await cluster.WaitForRunOnceJobAsync();
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Starts the nodes' processes on a dedicated testbed, without waiting for their migrations.</summary>
+    /// <inheritdoc cref="StartAsync" path="/param"/>
+    public static async Task<Cluster> LaunchAsync(
+        string store, TimeSpan leaseDuration, int nodes = 3, bool sameId = false, params string[] variables)
+    {
         SchedulingDelay.Start();
         var testbed = Testbed.Create(store, nodes);
         var cluster = new Cluster(testbed, leaseDuration, variables);
@@ -61,12 +83,7 @@ internal sealed class Cluster : IAsyncDisposable
             cluster._register = new RegisterReader(testbed, cluster.Recording);
             for (var i = 1; i <= nodes; i++)
                 cluster.Add(sameId ? "twin" : $"n{i}", $"n{i}");
-            await Task.WhenAll(cluster._nodes.Select(n => n.StartAsync()));
-            await cluster.WaitForLeaderAsync();
-            // Let the run-once job finish before any fault: if a leader is killed after the job takes effect but before
-            // it is recorded as done, repeating the job is correct.
-            if (!variables.Any(v => v.StartsWith(Variables.Migrations, StringComparison.Ordinal)))
-                await cluster.WaitForRunOnceJobAsync();
+            await Task.WhenAll(cluster._nodes.Select(n => n.LaunchAsync()));
             return cluster;
         }
         catch
@@ -154,10 +171,10 @@ internal sealed class Cluster : IAsyncDisposable
             Recording.AddViolation(RunClock.Now, problem);
     }
 
-    /// <summary>Waits until each process that has led has finished its migrations.</summary>
+    /// <summary>Waits until each running process has finished its migrations.</summary>
     public Task WaitForMigrationsAsync() => Wait.UntilAsync(
         async () => await FindUnfinishedMigrationAsync() is null,
-        "each process that has led has finished its migrations",
+        "each running process has finished its migrations",
         Describe,
         ConvergenceTimeout);
 
@@ -298,23 +315,22 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Describes a process that has led and has not finished its migrations, or returns null.</summary>
+    /// <summary>Describes a running process that has not finished its migrations, or returns null.</summary>
     /// <remarks>
-    /// A process checks the database when it first leads, and migrates if that check fails, as on a connection that a
-    /// server restart has closed. Until that run starts, the recorded state is still that of the previous run.
+    /// A process of a build that has migrated starts even if its check of the database fails, and then migrates in the
+    /// background. Until that run starts, the recorded state is still that of the previous run.
     /// </remarks>
     private async Task<string?> FindUnfinishedMigrationAsync()
     {
         if (!Testbed.HasMigrations)
             return null;
 
-        var leaders = Recording.Periods.Select(period => period.Process).ToHashSet();
-        foreach (var node in _nodes.Where(n => n.IsRunning && leaders.Contains(n.Process.Name)))
+        foreach (var node in _nodes.Where(n => n.IsRunning))
         {
             try
             {
                 if (!bool.Parse(await node.Process.GetAsync(MigrationStatus.Path)))
-                    return $"{node.Process.Name} has led, but has not finished its migrations";
+                    return $"{node.Process.Name} has not finished its migrations";
             }
             catch (HttpRequestException)
             {

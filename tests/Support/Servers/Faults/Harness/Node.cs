@@ -35,8 +35,15 @@ internal sealed class Node(
 
     public bool IsLeader => _process is { IsFrozen: false, LastStatus.IsLeader: true };
 
-    /// <summary>Starts the node, replacing its previous process if it has one.</summary>
+    /// <summary>Starts the node, and waits until it listens, which it does after its migrations.</summary>
     public async Task StartAsync()
+    {
+        await LaunchAsync();
+        await Process.WaitUntilListeningAsync();
+    }
+
+    /// <summary>Starts a process for the node, replacing its previous process if it has one.</summary>
+    public async Task LaunchAsync()
     {
         if (_process is { } before)
         {
@@ -46,7 +53,6 @@ internal sealed class Node(
 
         var (info, variables) = start(this);
         _process = new NodeProcess($"{label}#{++_startCount}", info, variables, recording);
-        await _process.WaitUntilListeningAsync();
     }
 
     public async ValueTask DisposeAsync()

@@ -22,14 +22,15 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly HttpClient _http =
         new(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly Task _polling;
     private volatile ReportedStatus? _lastStatus;
-    private Task _polling = Task.CompletedTask;
 
     public NodeProcess(string name, ProcessStartInfo info, IEnumerable<string> variables, Recording recording)
     {
         Name = name;
         _recording = recording;
         _process = new WorkerProcess(info, variables, OnOutputLine);
+        _polling = PollAsync();
     }
 
     /// <summary>The node's label and start count, such as <c>n1#2</c>.</summary>
@@ -151,10 +152,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     private void OnOutputLine(string line)
     {
         if (line.StartsWith("listening: ", StringComparison.Ordinal))
-        {
             Address = new Uri(line["listening: ".Length..]);
-            _polling = PollAsync();
-        }
 
         if (EventLine.Parse(line) is not { } parsed)
             return;
@@ -171,6 +169,10 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>Polls the status with one request at a time, so that the responses of a process are ordered.</summary>
     private async Task PollAsync()
     {
+        // An exit during the migrations, before the process listens, is a violation too.
+        while (Address is null && !HasExited)
+            await Task.Delay(PollInterval);
+
         while (!HasExited && !_stopping.IsCancellationRequested)
         {
             var pause = PollInterval;

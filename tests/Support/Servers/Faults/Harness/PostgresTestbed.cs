@@ -35,8 +35,6 @@ internal sealed class PostgresTestbed(bool failoverOnDisconnect = false) : Testb
     public override string Flags =>
         failoverOnDisconnect ? "--replace-dead false --replace-disconnected true" : string.Empty;
 
-    public override bool HasMigrations => true;
-
     public NpgsqlDataSource Admin => _source!;
 
     public override async Task StartAsync()

@@ -19,6 +19,8 @@ internal sealed class QuorumTestbed(int peers) : LedgerTestbed
 
     public override string Store => "quorum";
 
+    public override bool HasMigrations => false;
+
     public override string Flags =>
         $"--data-dir \"{Folder}\" --peers " +
         $"{string.Join(',', _peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"))}";

@@ -34,8 +34,8 @@ internal abstract class Testbed : IAsyncDisposable
     /// <summary>Whether failover starts as soon as the server sees the leader's connection close.</summary>
     public virtual bool FailsOverOnDisconnect => false;
 
-    /// <summary>Whether there is a database for the worker's migration job.</summary>
-    public virtual bool HasMigrations => false;
+    /// <summary>Whether the nodes have migrations, for which their start waits.</summary>
+    public virtual bool HasMigrations => true;
 
     /// <param name="store">
     /// A value of <see cref="Store"/>, or the name of a variant such as <see cref="Sentinel"/>.
