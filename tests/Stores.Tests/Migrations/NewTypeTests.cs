@@ -83,6 +83,10 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
 
         await waiter.WaitForAsync();
         await waiter.UntilLoggedAsync("types could not be reloaded");
+        // The server's message quotes the database's name, which a mistyped connection string can give a password.
+        var warning = Assert.Single(waiter.Log, line => line.Contains("not be reloaded", StringComparison.Ordinal));
+        Assert.DoesNotContain(_database, warning, StringComparison.Ordinal);
+        Assert.Contains("55000", warning, StringComparison.Ordinal);
         await postgres.QueryAsync($"ALTER DATABASE {_database} ALLOW_CONNECTIONS true");
 
         await UntilUsableAsync(waiters);
