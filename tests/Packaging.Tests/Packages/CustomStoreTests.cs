@@ -21,23 +21,16 @@ public sealed class CustomStoreTests(PackageFeed feed)
         Assert.Equal([Source(Tests)], CodeBlocks.Read("Election/Conformance/README.md", "csharp"));
 
     [Fact]
-    public Task The_example_adapter_passes_the_packaged_suite() => RunSuiteAsync("Adapter", ReadProject());
-
-    private static string Source(string file) =>
-        CodeBlocks.Read(Page, "csharp").Single(block => CodeBlocks.FileName(block) == file);
-
-    private static XElement ReadProject() => XElement.Parse(CodeBlocks.Read(Page, "xml").Single());
-
-    private static XElement Reference(XElement project, string id) =>
-        project.Descendants("PackageReference").Single(reference => (string?)reference.Attribute("Include") == id);
-
-    private async Task RunSuiteAsync(string name, XElement project)
+    public async Task The_example_adapter_passes_the_packaged_suite()
     {
         await using var redis = new RedisServer();
         await redis.StartAsync();
-        var folder = await feed.CreateFolderAsync(name);
-        Reference(project, "AspireElection.Conformance").SetAttributeValue("Version", PackageFeed.Version);
-        project.Save($"{folder}/{name}.csproj");
+        var folder = await feed.CreateFolderAsync("Adapter");
+        var project = XElement.Parse(CodeBlocks.Read(Page, "xml").Single());
+        project.Descendants("PackageReference")
+            .Single(reference => (string?)reference.Attribute("Include") == "AspireElection.Conformance")
+            .SetAttributeValue("Version", PackageFeed.Version);
+        project.Save($"{folder}/Adapter.csproj");
         foreach (var file in (string[])[Adapter, Tests])
             await File.WriteAllTextAsync($"{folder}/{file}", Source(file));
 
@@ -58,4 +51,7 @@ public sealed class CustomStoreTests(PackageFeed feed)
         Assert.NotEmpty(expected);
         Assert.Empty(expected.Except(results));
     }
+
+    private static string Source(string file) =>
+        CodeBlocks.Read(Page, "csharp").Single(block => CodeBlocks.FileName(block) == file);
 }

@@ -86,5 +86,19 @@ public sealed class PackageFeed : IDisposable
         return folder;
     }
 
+    /// <summary>Creates a folder whose <c>nuget.config</c> names this feed, for a tool that reads no project.</summary>
+    public async Task<string> CreateConfiguredFolderAsync(string name)
+    {
+        var folder = await CreateFolderAsync(name);
+        await File.WriteAllTextAsync($"{folder}/nuget.config", $"""
+            <configuration>
+              <config><add key="globalPackagesFolder" value="{_folder.Path}/installed" /></config>
+              <fallbackPackageFolders><add key="global" value="{GlobalPackages}" /></fallbackPackageFolders>
+              <packageSources><add key="checkout" value="{Packages}" /></packageSources>
+            </configuration>
+            """);
+        return folder;
+    }
+
     public void Dispose() => _folder.Dispose();
 }

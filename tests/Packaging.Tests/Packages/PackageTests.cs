@@ -38,6 +38,21 @@ public sealed partial class PackageTests(PackageFeed feed)
         Assert.Equal(0, await running.WaitForExitAsync());
     }
 
+    /// <summary>The template can reference an earlier Microsoft.Extensions.Hosting than the packages require.</summary>
+    [Fact]
+    public async Task The_worker_template_builds_after_the_installation_steps_of_the_readme()
+    {
+        var folder = await feed.CreateConfiguredFolderAsync("Template");
+        var project = $"{folder}/Template.csproj";
+        await Command.SucceedAsync("dotnet", ["new", "worker", "--output", folder, "--no-update-check"]);
+
+        // The exit code also reports that nothing was outdated, which is no error here.
+        await Command.RunAsync("dotnet", ["package", "update", "--project", project]);
+        await Command.SucceedAsync("dotnet", ["add", project, "package", "AspireElection", "--prerelease"]);
+
+        await Command.SucceedAsync("dotnet", ["build", project, "-v", "q"]);
+    }
+
     [Fact]
     public async Task A_project_that_references_a_store_package_gets_the_configuration_schema()
     {
