@@ -107,9 +107,12 @@ public sealed class FallbackTests : IDisposable
     private static void Rename(string assembly, string member)
     {
         var image = File.ReadAllBytes(assembly);
-        var position = image.AsSpan().IndexOf(Encoding.UTF8.GetBytes($"{member}\0"));
-        Assert.True(position >= 0, $"{assembly} has no member {member}.");
-        image[position] = (byte)'X';
+        var name = Encoding.UTF8.GetBytes($"{member}\0");
+        Assert.True(image.AsSpan().IndexOf(name) >= 0, $"{assembly} has no member {member}.");
+        // A property's name is stored as the end of the name of either of its accessors.
+        for (var position = image.AsSpan().IndexOf(name); position >= 0; position = image.AsSpan().IndexOf(name))
+            image[position] = (byte)'X';
+
         File.WriteAllBytes(assembly, image);
     }
 
