@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 # The values of the trait Suite, in the order of tests/Support/Common/TestSuite.cs: a later one overrides an earlier one.
-suite_traits='smoke stores topology conformance faults packaging timing histories mutants sqlserver'
+suite_traits='smoke slow stores topology conformance faults packaging timing histories mutants sqlserver'
 
 shard_table() { awk 'NF && !/^#/' "$root/eng/shards.txt"; }
 

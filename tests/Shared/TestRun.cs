@@ -9,13 +9,17 @@ namespace AspireElection.Tests;
 /// <summary>Prepares the process before its first test.</summary>
 internal sealed class TestRun : ITestPipelineStartup
 {
+    private readonly TextWriter _errors = Console.Error;
     private FileStream? _projectLock;
 
     public async ValueTask StartAsync(IMessageSink diagnosticMessageSink)
     {
         // Many hosts log the errors that their tests provoke, and `dotnet test` would print them among the results.
         if (Environment.GetCommandLineArgs().Contains("--server"))
+        {
             Console.SetOut(TextWriter.Null);
+            Console.SetError(TextWriter.Null);
+        }
 
         // `dotnet test` starts one project of the solution per core. Each saturates the machine, which would delay the
         // renewals of the others' leases.
@@ -23,7 +27,12 @@ internal sealed class TestRun : ITestPipelineStartup
             _projectLock = await LockAsync(path);
     }
 
-    public ValueTask StopAsync() => _projectLock?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask StopAsync()
+    {
+        // The runner reports there if a thread keeps the process from exiting.
+        Console.SetError(_errors);
+        return _projectLock?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 
     private static async Task<FileStream> LockAsync(string path)
     {

@@ -8,7 +8,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace AspireElection.Tests.Conventions;
 
 /// <summary>Compiles the C# examples in the README and in <c>docs/</c>, and runs several.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class ReadmeTests
 {
     // The implicit usings of the Web SDK.

@@ -39,6 +39,25 @@ public sealed partial class ShardTableTests
     }
 
     [Fact]
+    public void Every_kind_of_history_has_a_slice_in_the_CI_script()
+    {
+        string[] coveredElsewhere =
+        [
+            // These run further seeds of histories-1 and histories-records-1.
+            .. Enumerable.Range(2, 7).Select(part => $"histories-{part}"), "histories-records-2",
+            // These repeat tests of the suites logic and slow with more seeds.
+            "histories-scenarios", "histories-calm-raft",
+            // The script runs all of it.
+            "histories-regressions",
+        ];
+        var script = File.ReadAllText(Path.Combine(SourceFolder.Root, ".ci", "run"));
+        var shards = s_rows.Select(row => row[0])
+            .Where(name => name.StartsWith("histories-", StringComparison.Ordinal));
+
+        Assert.All(shards.Except(coveredElsewhere), shard => Assert.Matches($@" slice {shard}\s", script));
+    }
+
+    [Fact]
     public void The_script_knows_the_suites_in_their_order_of_precedence() => Assert.Contains(
         $"suite_traits='{string.Join(' ', Enum.GetNames<TestSuite>()).ToLowerInvariant()}'",
         File.ReadLines(Path.Combine(SourceFolder.Root, "eng", "shards.sh")));

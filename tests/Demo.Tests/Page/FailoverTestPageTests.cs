@@ -13,7 +13,7 @@ public sealed class FailoverTestPageTests : PageTestBase
 {
     private const string ResultsCaption = " results <span class=\"count\">";
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task Resign_hands_over_between_real_processes_and_is_listed_with_its_leaderless_time()
     {
         var first = StartWorker("n1");

@@ -37,7 +37,7 @@ public sealed class JobCommandPageTests : PageTestBase
             "name=\"pause-job\" value=\"stale-members\"");
     }
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task A_worker_receives_the_time_and_key_of_an_occurrence_and_its_refusals_are_explained()
     {
         const string Night = "2020-01-01T04:00:00+02:00";

@@ -70,7 +70,7 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
         Assert.InRange(members.EnumerationCount, 1, 10);
     }
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task Live_updates_of_idle_elections_are_small()
     {
         string[] elections = [.. Enumerable.Range(0, 3).Select(i => $"e{i}")];

@@ -173,7 +173,7 @@ public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
         Assert.DoesNotMatch("(?s)<body.*partition", page);
     }
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task The_standalone_page_pauses_the_service_of_a_demo_worker()
     {
         var worker = StartWorker("n1");

@@ -60,7 +60,7 @@ public sealed class UntrustedInputTests : PageTestBase
             await Files.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);
     }
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task Long_job_list_is_truncated_and_a_client_that_never_reads_live_updates_is_disconnected()
     {
         var term = await LeadAsync(Memory);

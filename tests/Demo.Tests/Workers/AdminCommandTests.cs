@@ -4,7 +4,7 @@ using AspireElection.AspNetCore.Admin;
 namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the worker's admin endpoints for failover tests.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class AdminCommandTests : IDisposable
 {
     private const string Token = "a token of some length";

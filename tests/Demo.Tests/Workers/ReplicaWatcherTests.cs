@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Workers;
 [Suite(TestSuite.Smoke)]
 public sealed class ReplicaWatcherTests
 {
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task A_replica_that_has_restarted_after_a_kill_is_listed_once()
     {
         const string Election = "restarted";

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Builder;
 namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>Tests the admin API that <c>MapElectionAdmin</c> adds.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class AdminApiTests : IAsyncDisposable
 {
     private readonly Replicas _replicas = new();

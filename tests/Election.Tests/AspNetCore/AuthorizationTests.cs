@@ -17,7 +17,7 @@ using Microsoft.Extensions.Options;
 namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>Who may use the page and the admin API if customers and staff have separate schemes.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed partial class AuthorizationTests
 {
     private const string Anyone = "guest customer clerk admin", Staff = "clerk admin", Customers = "customer";

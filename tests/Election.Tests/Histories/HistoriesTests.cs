@@ -16,7 +16,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     public void Random_histories_satisfy_every_invariant() =>
         HistoryRuns.Explore(output, SeedVariables.Read("HISTORIES", HistoryRuns.DefaultCount));
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public void Simulated_faults_of_a_record_store_violate_no_invariant() =>
         HistoryRuns.Explore(output, RecordStoreCount, StoreKind.Records);
 
@@ -28,7 +28,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     public void A_history_with_a_busy_pool_that_once_failed_satisfies_every_invariant(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public void A_seed_replays_the_same_simulated_history_on_any_thread() =>
         HistoryRuns.AssertReplays(mixed: 6, records: 2);
 }

@@ -24,7 +24,7 @@ public sealed class CronZoneTests
         new("0,45 23,1,2,3 * * *", IsInterval: false, time => time is { Hour: 23 or 1 or 2 or 3, Minute: 0 or 45 }),
     ];
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public void Every_system_zone_matches_the_reference_around_each_change_in_two_years()
     {
         var changes = 0;

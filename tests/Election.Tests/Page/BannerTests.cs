@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Tests.Page;
 
 /// <summary>Tests that the page of any replica shows what only another replica's health check can see.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class BannerTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using static AspireElection.Tests.AspNetCore.Replicas;
 namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the embedded page as a load balancer serves it: each request may reach another replica.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class EmbeddedPageTests : IAsyncDisposable
 {
     private const string SameOrigin = "Sec-Fetch-Site: same-origin";

@@ -9,7 +9,7 @@ using AspireElection.Tests.AspNetCore;
 namespace AspireElection.Tests.Page;
 
 /// <summary>Tests a job's own page in an application with an authorization policy.</summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class JobPageTests : IAsyncDisposable
 {
     private const string SameOrigin = "Sec-Fetch-Site: same-origin";

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AspireElection.Tests.Partitions;
 
 /// <summary>Nodes that hold their leases, although another election has written later fences.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class FencedOutTests
 {
     private const string Remedy = "Stop the other election, and then make the leader resign";

@@ -5,6 +5,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Quorum;
 
 /// <summary>Runs the store conformance suite against three peers, which are handed to the tests in rotation.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class QuorumConformance : StoreConformance<QuorumStore>
 {
     private readonly Dictionary<(string Election, long RequestedToken), Grant> _granted = [];

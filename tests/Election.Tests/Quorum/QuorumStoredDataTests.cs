@@ -3,7 +3,7 @@ using AspireElection.Tests.StoredData.Stores;
 
 namespace AspireElection.Tests.Quorum;
 
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class QuorumStoredDataTests : IDisposable
 {
     private readonly QuorumFixtureStore _store = new();

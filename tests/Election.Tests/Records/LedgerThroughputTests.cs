@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Tests.Records;
 
 /// <summary>How long a record store takes for many ledger calls, in simulated time.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class LedgerThroughputTests : SimulatedHostTests
 {
     private readonly MemoryRecordStore _records = new();

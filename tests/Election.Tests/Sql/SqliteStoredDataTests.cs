@@ -3,7 +3,7 @@ using AspireElection.Tests.StoredData.Stores;
 
 namespace AspireElection.Tests.Sql;
 
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class SqliteStoredDataTests : IDisposable
 {
     private readonly SqliteFixtureStore _store = new();

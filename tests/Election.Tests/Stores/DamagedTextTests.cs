@@ -10,6 +10,7 @@ namespace AspireElection.Tests.Stores;
 /// Gives each parser truncated and random text. It must return a result, or throw its documented exception without the
 /// password.
 /// </summary>
+[Suite(TestSuite.Slow)]
 public sealed class DamagedTextTests
 {
     private const string Secret = "hunter2";

@@ -1,3 +1,5 @@
+using AspireElection.Tests.Simulation;
+
 namespace AspireElection.Tests.Caching;
 
 /// <summary>Runs <c>CacheHistoryTests</c> with many more seeds.</summary>
@@ -6,5 +8,5 @@ public sealed class LongCacheHistoryTests
 {
     [Fact]
     public void No_replica_serves_an_incomplete_or_outdated_value_in_many_histories() =>
-        Assert.All(Enumerable.Range(3, 502), CacheHistory.Run);
+        Assert.All(Enumerable.Range(3, (int)SeedVariables.Read("CACHE_HISTORIES", 502)), CacheHistory.Run);
 }

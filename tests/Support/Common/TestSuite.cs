@@ -12,6 +12,9 @@ internal enum TestSuite
     /// <summary>Real hosts, sockets and child processes, but no tool besides the SDK.</summary>
     Smoke,
 
+    /// <summary>Only the SDK, but too much time for a plain <c>dotnet test</c>.</summary>
+    Slow,
+
     /// <summary>A real server, for the behavior that is specific to one store.</summary>
     Stores,
 

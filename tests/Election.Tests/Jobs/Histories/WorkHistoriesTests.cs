@@ -3,6 +3,7 @@ using AspireElection.Tests.Partitions.Histories;
 namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Runs jobs, services and commands through random faults. See <see cref="Seeds"/> for more seeds.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class WorkHistoriesTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests what a full ledger drops first, and how it is reported.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class LedgerSpaceTests
 {
     [Fact]

@@ -65,7 +65,7 @@ public sealed class WaitingReplicaTests
         await started.WaitAsync(TimeSpan.FromSeconds(5), Poll.Clock);
     });
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public void In_random_rollouts_a_canceled_version_never_holds_back_the_old_work() =>
         Seeds.Run(2, seed => Deployment.Run(cluster => RollOutAsync(cluster, new SeededRandom(seed))));
 

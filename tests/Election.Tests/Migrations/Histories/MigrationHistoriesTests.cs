@@ -3,6 +3,7 @@ using AspireElection.Tests.Partitions.Histories;
 namespace AspireElection.Tests.Migrations.Histories;
 
 /// <summary>Runs the migrations of two builds through random faults. See <see cref="Seeds"/> for more seeds.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class MigrationHistoriesTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using AspireElection.Tests.Histories;
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>What one change to a settled cluster may move.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class MoveTests
 {
     /// <summary>Without a settling time, the moves are planned while the former successors are in the queue.</summary>

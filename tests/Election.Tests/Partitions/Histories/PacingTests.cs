@@ -4,6 +4,7 @@ using AspireElection.Tests.Histories;
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Tests the steps that a node delays or spreads over time.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class PacingTests
 {
     /// <summary>

@@ -1,6 +1,7 @@
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Runs partitioned services through random faults. See <see cref="Seeds"/> for more seeds.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class PartitionHistoriesTests
 {
     [Fact]

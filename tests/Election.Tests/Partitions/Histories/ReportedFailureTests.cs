@@ -4,6 +4,7 @@ using AspireElection.Tests.Histories;
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Failures that users of other systems have reported. The checkers run in every scenario.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class ReportedFailureTests
 {
     /// <summary>Event Hubs processor, Akka.NET sharding: two owners while scaling.</summary>
