@@ -87,6 +87,19 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
             worker.Errors[^1]);
     }
 
+    [Fact]
+    public async Task A_start_that_waits_for_migrations_logs_a_missing_permission()
+    {
+        await using var worker = new WorkerProcess(
+            Flags("n1"), $"ConnectionStrings__sqlite=Data Source={Path.Combine(_folder, "products.db")}");
+
+        await Wait.UntilAsync(
+            () => worker.Errors.Any(line => line.Contains("deploy/kubernetes/role.yaml", StringComparison.Ordinal)),
+            "the log names the remedy",
+            () => string.Join('\n', worker.Errors),
+            s_startupTimeout);
+    }
+
     private string Flags(string node, string token = "worker", string leaseDuration = "6s") =>
         $"--store kubernetes --kubeconfig {KubernetesServer.Kubeconfig(_folder, Server.Port, token)} --namespace " +
         $"{Namespace} --node-id {node} --lease-duration {leaseDuration}";
