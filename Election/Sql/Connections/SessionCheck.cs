@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores.Sql;
 
@@ -13,6 +14,27 @@ internal sealed class SessionCheck(Dialect dialect, TableName table, SqlErrors e
     private readonly string? _query = dialect.DescribeSession(table);
     private readonly ConditionalWeakTable<DbConnection, string> _checked = [];
     private string? _location;
+
+    /// <summary>
+    /// Checks a connection that has just been opened, so that the check does not count toward a statement's timeout.
+    /// </summary>
+    public async Task CheckInAdvanceAsync(DbConnection connection)
+    {
+        var abort = new StatementAbort();
+        using var limit = new CancellationTokenSource(RequestTimeout.Max, BootClock.Instance);
+        using var registration = limit.Token.Register(() => abort.RequestAfter(TimeSpan.Zero));
+        try
+        {
+            await EnsureSuitableAsync(connection, abort.Token);
+            // The driver's cancellation may still be on its way, and would hit the connection's next statement.
+            await registration.DisposeAsync();
+            limit.Token.ThrowIfCancellationRequested();
+        }
+        catch (StoreUnavailableException)
+        {
+            // No statement may be waiting for this connection, so the first that gets it reports the problem.
+        }
+    }
 
     /// <exception cref="StoreUnavailableException">The session is unsuitable.</exception>
     public async Task EnsureSuitableAsync(DbConnection connection, CancellationToken abort)

@@ -10,8 +10,10 @@ namespace AspireElection.Stores.Sql;
 /// another has finished with. Renewals therefore continue while the application exhausts the pool, and the driver sends
 /// no extra statements to reset the session for every poll. The driver applies its connection lifetime only in the
 /// pool, so the kept connection is exchanged regularly, and returned only when its replacement is open.
+/// On a slow server, a statement's timeout is too short for those extra statements, so every concurrent statement keeps
+/// a connection.
 /// </remarks>
-internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
+internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : IAsyncDisposable
 {
     /// <summary>The longest time between two exchanges of the kept connection.</summary>
     private static readonly TimeSpan MaxKeepTime = TimeSpan.FromMinutes(1);
@@ -22,6 +24,12 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan KeptConnectionWait = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>
+    /// A statement on a pooled connection needs three round trips or more. Above this duration of one, they may exceed
+    /// the shortest timeout.
+    /// </summary>
+    private static readonly TimeSpan SlowStatement = TimeSpan.FromMilliseconds(200);
+
     /// <summary>How long disposal waits for abandoned statements, which an unavailable server may never end.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
@@ -29,6 +37,8 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     private readonly TaskCompletionSource _allClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
     private readonly Dictionary<DbConnection, long> _replaceAt = [];
+    private readonly List<DbConnection> _kept = [];
+    private readonly int _maxKept = Math.Min(target.MaxPoolSize / 2 ?? int.MaxValue, StatementRunner.MaxConcurrency);
     private readonly TimeSpan _keepTime =
         target.ConnectionLifetime / 4 is { } quarter && quarter < MaxKeepTime ? quarter : MaxKeepTime;
 
@@ -37,8 +47,9 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         BootClock.Instance);
 
     private Task _replacing = Task.CompletedTask;
-    private DbConnection? _kept;
     private volatile bool _hasKeptOne;
+    private volatile bool _isServerSlow;
+    private long _spareCount;
     private int _openCount;
     private bool _isDisposed;
 
@@ -58,9 +69,10 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         var waiter = new TaskCompletionSource<DbConnection>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (_kept is { } kept)
+            if (_kept is [var kept, ..])
             {
-                (_kept, _hasKeptOne) = (null, true);
+                _kept.RemoveAt(0);
+                _hasKeptOne = true;
                 return kept;
             }
 
@@ -82,6 +94,8 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
                 _waiters.Remove(waiter);
         }
     }
+
+    public void OnStatementCompleted(TimeSpan duration) => _isServerSlow = duration > SlowStatement;
 
     public async ValueTask ReturnAsync(DbConnection connection)
     {
@@ -111,16 +125,18 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     /// <summary>Waits for the connections that are in use, so that the caller can then delete a SQLite file.</summary>
     public async ValueTask DisposeAsync()
     {
-        DbConnection? kept;
+        DbConnection[] kept;
         lock (_gate)
         {
-            (kept, _kept, _isDisposed) = (_kept, null, true);
+            kept = [.. _kept];
+            _kept.Clear();
+            _isDisposed = true;
             if (_openCount == 0)
                 return;
         }
 
-        if (kept is not null)
-            await CloseAsync(kept);
+        foreach (var connection in kept)
+            await CloseAsync(connection);
         await _allClosed.Task.CompletesWithinAsync(CloseTimeout, BootClock.Instance);
     }
 
@@ -146,6 +162,7 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
                     await target.Dialect.OpenAsync(connection, target.IsMySqlData ? default : limit.Token);
                 return connection;
             });
+            await sessions.CheckInAdvanceAsync(connection);
             lock (_gate)
                 _replaceAt[connection] = BootClock.Instance.After(_keepTime);
         }
@@ -180,11 +197,53 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
 
             if (_waiters.Exists(waiter => waiter.TrySetResult(connection)))
                 return null;
-            if (_isDisposed || target.MaxPoolSize == 1 ||
-                (_kept is not null && _replaceAt[_kept] > _replaceAt[connection]))
+            if (_isDisposed || target.MaxPoolSize == 1)
                 return connection;
-            (var older, _kept) = (_kept, connection);
-            return older;
+
+            _kept.Add(connection);
+            if (!_isServerSlow || _kept.Count > _maxKept)
+                return RemoveSpare();
+
+            if (_kept.Count > 1)
+            {
+                var spareNumber = ++_spareCount;
+                _ = IsolatedTask.Start(() => CloseUnusedSparesAsync(spareNumber));
+            }
+
+            return null;
         }
+    }
+
+    /// <summary>Closes the spare connections after a pause, and returns false if another was kept meanwhile.</summary>
+    private async Task<bool> CloseUnusedSparesAsync(long spareNumber)
+    {
+        await Task.Delay(RequestTimeout.Max, BootClock.Instance);
+        while (true)
+        {
+            DbConnection? spare;
+            lock (_gate)
+            {
+                if (_spareCount != spareNumber)
+                    return false;
+
+                spare = RemoveSpare();
+            }
+
+            if (spare is null)
+                return true;
+
+            await CloseAsync(spare);
+        }
+    }
+
+    /// <summary>Removes the oldest kept connection, unless it is the only one. The caller must hold the lock.</summary>
+    private DbConnection? RemoveSpare()
+    {
+        if (_kept.Count <= 1)
+            return null;
+
+        var oldest = _kept.MinBy(connection => _replaceAt[connection])!;
+        _kept.Remove(oldest);
+        return oldest;
     }
 }

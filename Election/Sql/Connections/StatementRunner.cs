@@ -4,7 +4,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Sql;
 
-/// <summary>Runs the store's statements, and ends each at its timeout whatever the driver does.</summary>
+/// <summary>Runs the store's statements, and stops waiting for each at its timeout whatever the driver does.</summary>
 [SuppressMessage("Design", "CA2213", Justification = "The semaphores have no wait handles to free.")]
 internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, SqlErrors errors) : IAsyncDisposable
 {
@@ -19,7 +19,8 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
     private readonly SemaphoreSlim _unfinished =
         new(Math.Clamp(target.MaxPoolSize / 2 ?? MaxUnfinished, 2, MaxUnfinished));
 
-    private readonly SqlConnections _connections = new(target);
+    private readonly SessionCheck _sessions = sessions;
+    private readonly SqlConnections _connections = new(target, sessions);
 
     private DemotedSessions Demoted =>
         LazyInitializer.EnsureInitialized(ref field, () => new(target.Dialect, _connections));
@@ -29,9 +30,9 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
         Func<DbConnection, CancellationToken, Task<T>> statement, CancellationToken timeout)
     {
         var (hasSlot, isCounted, connection) = (false, false, (DbConnection?)null);
-        // Drivers cancel a statement by contacting the server synchronously, which must not delay the timeout. They
-        // get a separate token, whose source has no timer and need not be disposed.
-        var abort = new CancellationTokenSource();
+        var abort = new StatementAbort();
+        var calledAt = BootClock.Instance.GetTimestamp();
+        var waitForConnection = TimeSpan.Zero;
         try
         {
             await _slots.WaitAsync(timeout);
@@ -39,11 +40,14 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
             await _unfinished.WaitAsync(timeout);
             isCounted = true;
             connection = await _connections.RentAsync(timeout);
+            waitForConnection = BootClock.Instance.GetElapsedTime(calledAt);
             return await IsolatedTask.Start(() => RunAsync(connection, statement, abort.Token)).AbandonOn(timeout);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            _ = abort.CancelAsync().ContinueWith(static canceling => canceling.Exception, TaskScheduler.Default);
+            // An abort costs the connection, so the server gets the whole timeout first. Otherwise, each connection
+            // that opens slowly would be lost to the statement that has waited for it, and none would ever be kept.
+            abort.RequestAfter(waitForConnection);
             throw errors.TimedOut(isOpening: isCounted ? connection is null : _connections.HasWaiters);
         }
         catch (Exception exception) when (exception is not StoreUnavailableException)
@@ -69,8 +73,10 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
             T result;
             try
             {
-                await sessions.EnsureSuitableAsync(connection, abort);
+                await _sessions.EnsureSuitableAsync(connection, abort);
+                var sentAt = BootClock.Instance.GetTimestamp();
                 result = await statement(connection, abort);
+                _connections.OnStatementCompleted(BootClock.Instance.GetElapsedTime(sentAt));
                 // The driver's cancellation may still be on its way, and would hit the connection's next statement.
                 abort.ThrowIfCancellationRequested();
             }
