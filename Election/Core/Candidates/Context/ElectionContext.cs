@@ -60,11 +60,18 @@ internal sealed class ElectionContext
     /// <summary>Null if no application code has run, as in most elections of a process that has thousands.</summary>
     public RunningCode? CodeIfAny => Volatile.Read(ref _code);
 
-    /// <summary>Must be set before the candidate starts.</summary>
-    public HostStop Host { get; set; } = new();
+    /// <summary>Must be set before the candidate starts. One without a host needs it only when it stops.</summary>
+    public HostStop Host
+    {
+        get => LazyInitializer.EnsureInitialized(ref field, static () => new HostStop());
+        set;
+    }
 
     /// <summary>Set by the candidate's constructor.</summary>
-    public ProcessExit Exit { get; set; } = null!;
+    public CandidateLoop Loop { private get; set; } = null!;
+
+    /// <summary>Created on first use, because an election needs it only when a term or a service ends.</summary>
+    public ProcessExit Exit => LazyInitializer.EnsureInitialized(ref field, () => new ProcessExit(this, Loop));
 
     /// <summary>How long canceled code may keep running before it counts as hung.</summary>
     public TimeSpan HangLimit => Host.GetHangLimit(Times.DrainLimit);

@@ -18,7 +18,8 @@ internal sealed class CandidateLifetime(
 
     // This cancellation source is also the lock for starting and stopping the candidate.
     private readonly CancellationTokenSource _stopping = new();
-    private readonly OverdueStart _overdueStart = new(context, loop, workload);
+    // Only a candidate that starts ahead of its host needs this, and a process can have thousands of others.
+    private OverdueStart? _overdueStart;
 
     // The options are kept only until the candidate starts, because callbacks and leader work may be added to them
     // until then.
@@ -38,6 +39,9 @@ internal sealed class CandidateLifetime(
     public bool IsAheadOfHost => _isRestricted;
 
     private bool MayStart => !loop.IsStarted && _stopped is null;
+
+    private OverdueStart OverdueStart =>
+        LazyInitializer.EnsureInitialized(ref _overdueStart, () => new OverdueStart(context, loop, workload));
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -63,7 +67,7 @@ internal sealed class CandidateLifetime(
             workload.AdmitAll();
             _isRestricted = false;
             loop.SetCampaignsLast(false);
-            _overdueStart.OnHostStarted();
+            _overdueStart?.OnHostStarted();
             EndSuspension();
             if (!MayStart)
                 return false;
@@ -108,7 +112,7 @@ internal sealed class CandidateLifetime(
     }
 
     /// <inheritdoc cref="OverdueStart.BeginWait"/>
-    public IDisposable BeginEarlyWait() => _overdueStart.BeginWait(Stopping);
+    public IDisposable BeginEarlyWait() => OverdueStart.BeginWait(Stopping);
 
     /// <summary>
     /// Starts the candidate if needed, and waits until it leads. A handover does not wait for the caller.
@@ -172,7 +176,7 @@ internal sealed class CandidateLifetime(
             if (_stopped is { } inProgress)
                 return inProgress;
             _stopped = stopped.Task;
-            _overdueStart.OnStopping();
+            _overdueStart?.OnStopping();
         }
 
         return StopOnceAsync(stopped);
@@ -187,7 +191,7 @@ internal sealed class CandidateLifetime(
     private void StartAheadOfHost(Action restrict)
     {
         restrict();
-        _overdueStart.OnStartedAheadOfHost();
+        OverdueStart.OnStartedAheadOfHost();
         Start();
     }
 
