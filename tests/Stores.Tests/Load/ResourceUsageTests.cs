@@ -11,8 +11,8 @@ namespace AspireElection.Tests.Load;
 public sealed class ResourceUsageTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// The memory budget per election. Each of 4,000 elections uses about 5,250 bytes on .NET 11, and each of 10,000
-    /// uses more. One more delegate or iterator per election adds 64 to 300 bytes.
+    /// The memory budget per election, of which about 5,450 bytes are used on .NET 11. One more delegate or iterator
+    /// per election adds 64 to 300 bytes.
     /// </summary>
     private const int MaxBytesPerElection = 5_500;
 
