@@ -15,15 +15,17 @@ internal sealed class InterruptedStart : IDisposable
     private static readonly TimeSpan MaxDisposalTime = TimeSpan.FromSeconds(5);
 
     private readonly IServiceProvider _services;
-    private readonly PosixSignalRegistration[] _registrations;
+    private readonly ElectionRuntime _runtime;
+    private readonly IDisposable[] _registrations;
     private volatile bool _wasSignaled;
 
     public InterruptedStart(IServiceProvider services)
     {
         _services = services;
+        _runtime = ElectionRuntime.Of(services);
         // The host's lifetime still handles these signals.
         PosixSignal[] signals = [PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT];
-        _registrations = [.. signals.Select(signal => PosixSignalRegistration.Create(signal, OnSignal))];
+        _registrations = [.. signals.Select(signal => _runtime.Process.HandleSignal(signal, OnSignalAsync))];
     }
 
     public bool HasOccurred =>
@@ -35,17 +37,17 @@ internal sealed class InterruptedStart : IDisposable
         if (_wasSignaled)
         {
             var host = (IAsyncDisposable)_services.GetRequiredService<IHost>();
-            var clock = ElectionRuntime.Of(_services).Clock;
-            await host.DisposeAsync().AsTask().CompletesWithinAsync(MaxDisposalTime, clock, CancellationToken.None);
-            Environment.Exit(Environment.ExitCode);
+            var disposal = host.DisposeAsync().AsTask();
+            await disposal.CompletesWithinAsync(MaxDisposalTime, _runtime.Clock, CancellationToken.None);
+            _runtime.Process.Exit();
         }
 
         var stopped = new OperationCanceledException("The application was stopped while starting.", cancellationToken);
-        AppDomain.CurrentDomain.UnhandledException += (_, crash) =>
+        _runtime.Process.HandleCrash(exception =>
         {
-            if (crash.ExceptionObject == stopped)
-                Environment.Exit(Environment.ExitCode);
-        };
+            if (exception == stopped)
+                _runtime.Process.Exit();
+        });
         throw stopped;
     }
 
@@ -55,5 +57,9 @@ internal sealed class InterruptedStart : IDisposable
             registration.Dispose();
     }
 
-    private void OnSignal(PosixSignalContext signal) => _wasSignaled = true;
+    private Task OnSignalAsync(PosixSignalContext signal)
+    {
+        _wasSignaled = true;
+        return Task.CompletedTask;
+    }
 }

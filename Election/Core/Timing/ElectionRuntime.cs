@@ -13,6 +13,9 @@ internal sealed record ElectionRuntime(TimeProvider Clock, ElectionThreads Threa
     public static ElectionRuntime Default { get; } = new(BootClock.Instance, ElectionThreads.Default, Random.Shared);
 #pragma warning restore RS0030
 
+    /// <inheritdoc cref="ElectionProcess"/>
+    public ElectionProcess Process { get; init; } = ElectionProcess.Default;
+
     /// <summary>
     /// Gets the runtime that a host has registered, or the default. The application's <see cref="TimeProvider"/> is
     /// ignored, because a fake clock that never advances would let a leader trust an expired lease.

@@ -39,15 +39,15 @@ internal sealed class HostStop(IHostApplicationLifetime? lifetime = null, TimeSp
     }
 
     /// <summary>Sets the exit code 1 and stops the application. A regular shutdown keeps its exit code.</summary>
-    /// <param name="threads">Runs the application's logger and its callbacks, which may block.</param>
+    /// <param name="runtime">Its threads run the application's logger and callbacks, which may block.</param>
     /// <param name="logCause">Logs why the host stops.</param>
-    public void Request(ElectionThreads threads, Action logCause)
+    public void Request(ElectionRuntime runtime, Action logCause)
     {
         if (lifetime is null || IsRequested)
             return;
 
-        Environment.ExitCode = 1;
-        _ = threads.StartLongRunning(() =>
+        runtime.Process.ExitCode = 1;
+        _ = runtime.Threads.StartLongRunning(() =>
         {
             logCause();
             lifetime.StopApplication();

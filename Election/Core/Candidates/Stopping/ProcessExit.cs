@@ -64,7 +64,7 @@ internal sealed class ProcessExit(ElectionContext context, CandidateLoop loop)
 
         var suspension = loop.SuspendCampaign();
         context.Node.LeaderLoop?.Resign(LossReason.Resigned);
-        Host.Request(context.Threads, logCause);
+        Host.Request(context.Runtime, logCause);
         _ = DetachedTask.Start(() => FollowHostAsync(work, attempt, suspension));
     }
 

@@ -44,8 +44,9 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
         OnEarlyWork?.Invoke();
         using var earlyWait = candidate.Lifetime.BeginEarlyWait();
         await using var stopping = lifetime!.ApplicationStopping.Register(() => _ = candidate.StopAsync());
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => OnSignal(candidate));
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => OnSignal(candidate));
+        var process = candidate.Context.Runtime.Process;
+        using var terminate = process.HandleSignal(PosixSignal.SIGTERM, _ => OnSignalAsync(candidate));
+        using var interrupt = process.HandleSignal(PosixSignal.SIGINT, _ => OnSignalAsync(candidate));
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
@@ -83,12 +84,12 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
             (_isStarting && await either.CompletesWithinAsync(StartedTimeout, clock));
     }
 
-    private void OnSignal(Candidate candidate)
+    private Task OnSignalAsync(Candidate candidate)
     {
         // Once the host is starting, it handles SIGTERM and SIGINT itself.
         if (_isStarting)
-            return;
+            return Task.CompletedTask;
         _wasSignaled = true;
-        candidate.StopAsync().GetAwaiter().GetResult();
+        return candidate.StopAsync();
     }
 }

@@ -32,8 +32,9 @@ internal static class StopApplicationWatch
             if (!isReaction)
                 return;
 
-            if (Environment.ExitCode == 0)
-                Environment.ExitCode = 1;
+            var process = term.Election.Runtime.Process;
+            if (process.ExitCode == 0)
+                process.ExitCode = 1;
             ServiceLog.StoppedApplication(term.Logger, term.Context.Main.Election, service);
         }
     }

@@ -1,0 +1,47 @@
+using System.Runtime.InteropServices;
+
+namespace AspireElection.Timing;
+
+/// <summary>
+/// The signals and the exit of the process that runs an election. The simulation replaces it, because it runs many
+/// nodes in one process.
+/// </summary>
+internal abstract class ElectionProcess
+{
+    /// <summary>The current process of the operating system.</summary>
+    public static ElectionProcess Default { get; } = new CurrentProcess();
+
+    /// <inheritdoc cref="Environment.ExitCode"/>
+    public abstract int ExitCode { get; set; }
+
+    /// <summary>Ends the process with <see cref="ExitCode"/>, without running its <c>finally</c> blocks.</summary>
+    public abstract void Exit();
+
+    /// <summary>
+    /// Calls the handler for each such signal, until the result is disposed. Earlier handlers and the signal's default
+    /// action wait for the handler's task.
+    /// </summary>
+    public abstract IDisposable HandleSignal(PosixSignal signal, Func<PosixSignalContext, Task> handler);
+
+    /// <summary>Calls the handler before an unhandled exception crashes the process.</summary>
+    public abstract void HandleCrash(Action<Exception> handler);
+
+#pragma warning disable RS0030 // This is the only place that uses the ambient process; everything else receives it.
+    private sealed class CurrentProcess : ElectionProcess
+    {
+        public override int ExitCode
+        {
+            get => Environment.ExitCode;
+            set => Environment.ExitCode = value;
+        }
+
+        public override void Exit() => Environment.Exit(ExitCode);
+
+        public override IDisposable HandleSignal(PosixSignal signal, Func<PosixSignalContext, Task> handler) =>
+            PosixSignalRegistration.Create(signal, context => handler(context).GetAwaiter().GetResult());
+
+        public override void HandleCrash(Action<Exception> handler) =>
+            AppDomain.CurrentDomain.UnhandledException += (_, crash) => handler((Exception)crash.ExceptionObject);
+    }
+#pragma warning restore RS0030
+}
