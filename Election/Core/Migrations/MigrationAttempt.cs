@@ -23,7 +23,7 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
     public async Task<AttemptOutcome> RunAsync(MigrationElection election, CancellationToken stopping)
     {
         await using var candidate = election.CreateCandidate();
-        candidate.AddWork(MigrateAsync);
+        candidate.AddWork(leadership => MigrateAsync(leadership, candidate.Context.Code));
         await candidate.StartAsync(stopping);
         // The loop below logs, so a shutdown must not depend on it to cancel the steps.
         using var whenStopping = stopping.UnsafeRegister(_ => candidate.StopAsync(CancellationToken.None), null);
@@ -68,7 +68,7 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
         return context.MayMigrate ? null : new AttemptOutcome.Withdrawn();
     }
 
-    private async Task MigrateAsync(Leadership leadership)
+    private async Task MigrateAsync(Leadership leadership, RunningCode code)
     {
         if (!TryClaim())
             return;
@@ -79,7 +79,7 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
             if (FindOutcomeWithoutRun(record) is { } outcome)
                 _outcome.SetResult(outcome);
             else
-                await RunStepsAsync(leadership, record);
+                await RunStepsAsync(new TermContext(context.Work, leadership) { Code = code }, record);
         }
         finally
         {
@@ -87,10 +87,9 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
         }
     }
 
-    private async Task RunStepsAsync(Leadership leadership, MigrationRecord record)
+    private async Task RunStepsAsync(TermContext term, MigrationRecord record)
     {
         context.Job.NextRun = new(record, need.Request, context.Types);
-        var term = new TermContext(context.Work, leadership);
         var journal = new JobJournal(context.Slot.Definition, term, record.Job);
         var job = new ScheduledJob(context.Slot, term, journal, position: 0, existed: null);
         _isMigrating = true;

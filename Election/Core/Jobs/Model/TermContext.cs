@@ -7,6 +7,9 @@ internal sealed record TermContext(WorkContext Context, Leadership Leadership, P
 {
     public ElectionContext Election => Context.Election;
 
+    /// <summary>The code for which this term's lease is kept. A migration has another lease than its election.</summary>
+    public RunningCode Code { get => field ?? Election.Code; init; }
+
     /// <summary>A timestamp of <see cref="Clock"/>.</summary>
     public long StartedAt { get; } = Context.Clock.GetTimestamp();
 

@@ -35,6 +35,40 @@ public sealed class SlowWorkTests : ExitTests
         Assert.Equal((true, 0), (stop.IsCompleted, Environment.ExitCode));
     });
 
+    [Fact]
+    public void A_start_that_is_stopped_keeps_the_migration_lease_until_its_step_has_ended() => RunNodes(async () =>
+    {
+        var first = Build("a", election => election.AddMigrations<IServiceProvider>((_, _) => WorkAsync("a")));
+        var second = Build("b", election => election.AddMigrations<IServiceProvider>((_, _) => WorkAsync("b")));
+        var stopped = first.StartAsync();
+        await Journal.UntilAsync("a began");
+        var started = second.StartAsync();
+
+        LifetimeOf(first).StopApplication();
+        await DelayAsync(25);
+        Assert.Equal(["a began"], Journal.Lines);
+        Unblocked.SetResult();
+        await started;
+
+        Assert.Equal(["a began", "a ended", "b began", "b ended"], Journal.Lines);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stopped);
+    });
+
+    [Fact]
+    public void A_leader_that_resigns_during_a_long_migration_hands_over_and_keeps_running() => RunNodes(async () =>
+    {
+        var leader = await RunAsync("a", election => Add(election, "migration", "a"));
+        await Journal.UntilAsync("a began");
+        var follower = await RunAsync("b", _ => { });
+
+        _ = leader.Node.ResignAsync();
+        await DelayAsync(1);
+        Assert.True(follower.Node.IsLeader);
+        await DelayAsync(60);
+
+        Assert.False(IsStopping(leader));
+    });
+
     [Theory]
     [InlineData("job")]
     [InlineData("service")]
@@ -226,28 +260,28 @@ public sealed class SlowWorkTests : ExitTests
         switch (kind)
         {
             case "job":
-                election.AddLeaderJob("billing", Hourly, (_, _) => WorkAsync());
+                election.AddLeaderJob("billing", Hourly, (_, _) => WorkAsync(node));
                 break;
             case "service":
-                election.AddHostedService(_ => new Worker(_ => WorkAsync()));
+                election.AddHostedService(_ => new Worker(_ => WorkAsync(node)));
                 break;
             case "migration":
-                election.ListenFirst().AddMigrations<IServiceProvider>((_, _) => WorkAsync());
+                election.ListenFirst().AddMigrations<IServiceProvider>((_, _) => WorkAsync(node));
                 break;
             case "partition":
-                election.AddPartitionedJob("billing", Hourly, 1, (_, _) => WorkAsync());
+                election.AddPartitionedJob("billing", Hourly, 1, (_, _) => WorkAsync(node));
                 break;
             default:
                 election.Services.Configure<ElectionOptions>(
-                    election.Election, options => options.WhileLeading.Add(_ => WorkAsync()));
+                    election.Election, options => options.WhileLeading.Add(_ => WorkAsync(node)));
                 break;
         }
+    }
 
-        async Task WorkAsync()
-        {
-            Journal.Write($"{node} began");
-            await Unblocked.Task;
-            Journal.Write($"{node} ended");
-        }
+    private async Task WorkAsync(string node)
+    {
+        Journal.Write($"{node} began");
+        await Unblocked.Task;
+        Journal.Write($"{node} ended");
     }
 }

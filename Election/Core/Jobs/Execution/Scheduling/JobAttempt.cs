@@ -172,7 +172,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     private async Task<JobOutcome?> CallAsync(CancellationToken token)
     {
         var kind = _policy.FinishOnHandover ? CodeKind.FinishingRun : CodeKind.Run;
-        using var call = term.Election.Code.Enter($"'{job.Name}'", kind);
+        using var call = term.Code.Enter($"'{job.Name}'", kind);
         // Recording the start and creating the thread may have taken a long time.
         if (_policy.FinishOnHandover ? !term.Leadership.IsTrusted : term.IsEnding)
             return null;

@@ -142,7 +142,7 @@ internal sealed class SupervisedService : ActiveWork
         // A service gets no span, because all of its work would end up in one trace that lasts for days.
         var result = await ExecuteAsync(null, CreateLogScope(), async () =>
         {
-            using var call = Term.Election.Code.Enter($"'{Name}'", CodeKind.Loop);
+            using var call = Term.Code.Enter($"'{Name}'", CodeKind.Loop);
             // The exit begins before the call ends, which would let a handover release the lease.
             using var whenEnded = new Undo(() => ExitIfNeeded(instance));
             await instance.RunAsync(error => Report(error is null, error));
