@@ -13,6 +13,7 @@ public sealed class MutantSourceTests
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
                 .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
                 .. MigrationMutants.All, .. CoreMutants.Tested.Select(m => m.Mutant),
+                .. HostMutants.All.Select(m => m.Mutant),
             ]));
 
     [Fact]

@@ -12,8 +12,6 @@ public sealed class CoreMutantTests(ITestOutputHelper output) : IClassFixture<Bu
     /// </summary>
     private const int MaxHistories = 4000;
 
-    private const double SecondsPerMutant = 600;
-
     [Fact]
     public void Every_mutant_of_the_core_is_detected() => AssertDetected(CoreMutants.All, string.Empty);
 
@@ -77,6 +75,6 @@ public sealed class CoreMutantTests(ITestOutputHelper output) : IClassFixture<Bu
             var firstFailure = context.Copy(typeof(MutationEntryPoint))
                 .GetMethod(nameof(MutationEntryPoint.FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
             return (string?)firstFailure.Invoke(
-                null, [1ul, mutant == Mutant.None ? 100 : MaxHistories, SecondsPerMutant, store, string.Empty]);
+                null, [1ul, mutant == Mutant.None ? 100 : MaxHistories, store, string.Empty]);
         });
 }

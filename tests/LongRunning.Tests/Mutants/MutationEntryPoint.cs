@@ -1,4 +1,5 @@
 using AspireElection.Tests.Histories;
+using AspireElection.Tests.Hosting.Histories;
 using AspireElection.Tests.Migrations.Histories;
 using Xunit.Sdk;
 
@@ -13,15 +14,13 @@ internal static class MutationEntryPoint
     /// <summary>Runs simulated histories sequentially on the calling thread until one fails.</summary>
     /// <param name="firstSeed">The seed of the first history. Later histories use consecutive seeds.</param>
     /// <param name="count">The maximum number of histories.</param>
-    /// <param name="secondsLimit">The time limit, in seconds.</param>
     /// <param name="storeKind">The name of a <see cref="StoreKind"/>, or empty to rotate through all of them.</param>
     /// <param name="mutant">The name of a <see cref="WorldMutant"/> to enable, or empty for none.</param>
     /// <returns><c>checker|seed|message</c>, or null if no invariant was violated.</returns>
-    public static string? FirstFailure(ulong firstSeed, int count, double secondsLimit, string storeKind, string mutant)
+    public static string? FirstFailure(ulong firstSeed, int count, string storeKind, string mutant)
     {
         var worldMutant = mutant.Length == 0 ? WorldMutant.None : Enum.Parse<WorldMutant>(mutant);
-        var stopwatch = System.Diagnostics.Stopwatch.StartNew();
-        for (var i = 0; i < count && stopwatch.Elapsed.TotalSeconds < secondsLimit; i++)
+        for (var i = 0; i < count; i++)
         {
             var seed = firstSeed + (ulong)i;
             if (Exploration.Run(
@@ -35,25 +34,40 @@ internal static class MutationEntryPoint
     }
 
     /// <summary>Returns the first failure in the histories of migrations as <c>checker|seed|message</c>.</summary>
-    public static string? FirstMigrationFailure(ulong count)
-    {
-        for (var seed = 0ul; seed < count; seed++)
-        {
-            try
-            {
-                MigrationHistory.Run(seed);
-            }
-            catch (FailException failure)
-            {
-                var parts = failure.Message.Split(Environment.NewLine)[0].Split(": ", 2);
-                return $"{parts[0]}|{seed}|{parts[1]}";
-            }
-        }
+    public static string? FirstMigrationFailure(ulong count) =>
+        ListFailures(count, seed => MigrationHistory.Run(seed)).FirstOrDefault();
 
-        return null;
-    }
+    /// <summary>Returns the first failure in the histories of hosts as <c>checker|seed|message</c>.</summary>
+    /// <param name="count">The maximum number of histories.</param>
+    /// <param name="promise">The one of <see cref="HostPromises"/> that must fail, or empty for any.</param>
+    public static string? FirstHostFailure(ulong count, string promise) =>
+        ListFailures(count, seed => HostHistory.Run(seed))
+            .FirstOrDefault(failure => failure.StartsWith(promise, StringComparison.Ordinal));
 
     /// <summary>Runs one simulated history and returns its full failure report, or null if it passed.</summary>
     public static string? DescribeFailure(ulong seed, string storeKind, string mutant) =>
         Exploration.Run(seed, Enum.Parse<StoreKind>(storeKind), Enum.Parse<WorldMutant>(mutant))?.Text();
+
+    private static IEnumerable<string> ListFailures(ulong count, Action<ulong> run)
+    {
+        for (var seed = 0ul; seed < count; seed++)
+        {
+            if (TryRun(run, seed) is { } failure)
+                yield return failure;
+        }
+    }
+
+    private static string? TryRun(Action<ulong> run, ulong seed)
+    {
+        try
+        {
+            run(seed);
+            return null;
+        }
+        catch (FailException failure)
+        {
+            var parts = failure.Message.Split(Environment.NewLine)[0].Split(": ", 2);
+            return $"{parts[0]}|{seed}|{parts[1]}";
+        }
+    }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Reflection;
 using AspireElection.Tests.Quorum.Histories;
 
@@ -13,9 +12,6 @@ public sealed class RaftMutantTests(ITestOutputHelper output) : IClassFixture<Bu
     /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>
     private const int MaxHistories = 20_000;
 
-    // The time limit per mutant is generous because the slowest mutants take twenty times longer on a busy machine.
-    private const double SecondsPerMutant = 300;
-
     [Fact]
     public void Every_mutant_of_the_Raft_protocol_is_detected() =>
         MutantRunner.AssertAllDetected(output, RaftMutants.All, Search);
@@ -24,10 +20,9 @@ public sealed class RaftMutantTests(ITestOutputHelper output) : IClassFixture<Bu
     /// Runs simulated Raft histories inside the mutated assemblies. Returns the first failure as
     /// <c>checker|seed|message</c>, or null.
     /// </summary>
-    public static string? FirstFailure(int count, double seconds)
+    public static string? FirstFailure(int count)
     {
-        var watch = Stopwatch.StartNew();
-        for (var seed = 1ul; seed <= (ulong)count && watch.Elapsed.TotalSeconds < seconds; seed++)
+        for (var seed = 1ul; seed <= (ulong)count; seed++)
         {
             var failure = RaftRuns.RunAndCatch(new RaftHistory(new RaftPlan(seed)));
             if (failure is not null)
@@ -56,7 +51,7 @@ public sealed class RaftMutantTests(ITestOutputHelper output) : IClassFixture<Bu
     {
         var firstFailure = context.Copy(typeof(RaftMutantTests))
             .GetMethod(nameof(FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
-        return (string?)firstFailure.Invoke(null, [histories, SecondsPerMutant]);
+        return (string?)firstFailure.Invoke(null, [histories]);
     }
 
     private static string? TryScenario(MutantLoadContext context, (TestClass Tests, string Fact) scenario)

@@ -31,7 +31,7 @@ internal sealed class History
     public History(Plan plan)
     {
         _plan = plan;
-        Log = new HistoryLog(Time) { ShowsRequests = plan.CreateCandidate is null };
+        Log = new HistoryLog(Time) { ShowsRequests = plan.HasStandardApplication };
         ThreadId = Environment.CurrentManagedThreadId;
         var random = new SeededRandom(plan.Seed);
         _order = random.Fork(1);
@@ -48,7 +48,7 @@ internal sealed class History
         Register = new FencedRegister(this);
         Nodes =
             [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, random.Fork((ulong)index + 10)))];
-        _checkers = plan.CreateCandidate is null ? Checker.All(this) : [];
+        _checkers = plan.HasStandardApplication ? Checker.All(this) : [];
         if (Server is RecordServer records)
             _checkers = [.. _checkers, new LeaseRecordIsRespected(this, records.Changes)];
         if (plan.SideElectionCount == 0)

@@ -192,8 +192,14 @@ internal sealed class Node
 
     private void StartCandidates(Host host, SeededRandom random)
     {
-        var options = CreateOptions(_priority);
         var store = _history.Server.CreateClient(Connection!);
+        if (_plan.RunProcess is { } run)
+        {
+            run(this, store, random);
+            return;
+        }
+
+        var options = CreateOptions(_priority);
         if (_plan.CreateCandidate is { } create)
         {
             _candidates.Add(Candidate = create(this, store, options, random));

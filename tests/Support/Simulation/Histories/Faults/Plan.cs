@@ -78,6 +78,11 @@ internal sealed record Plan(
     /// <summary>Replaces the standard application of each process, and with it the standard checkers.</summary>
     public Func<Node, IElectionStore, ElectionOptions, SeededRandom, Candidate>? CreateCandidate { get; init; }
 
+    /// <summary>Replaces the whole process: the function creates, starts and stops its candidates.</summary>
+    public Action<Node, IElectionStore, SeededRandom>? RunProcess { get; init; }
+
+    public bool HasStandardApplication => CreateCandidate is null && RunProcess is null;
+
     /// <summary>
     /// The time by which the election must have converged. The simulated history ends then at the latest.
     /// </summary>

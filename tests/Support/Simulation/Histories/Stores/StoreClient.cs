@@ -20,7 +20,7 @@ internal abstract class StoreClient(
     /// The store's capabilities are fixed, so that a simulated history does not depend on which real stores the test
     /// process has used.
     /// </summary>
-    public StoreCapabilities Capabilities { get; } = new();
+    public StoreCapabilities Capabilities { get; protected init; } = new();
 
     protected Connection Connection => connection;
 

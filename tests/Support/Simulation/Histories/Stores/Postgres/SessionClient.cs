@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
@@ -20,6 +21,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
         : base(connection, server.Tables.MembersOf, server.Tables.LedgerOf, () => server.UtcNow)
     {
         _server = server;
+        Capabilities = new() { MaxPartitions = PartitionElections.MaxPartitions };
         var errors = new PostgresErrors("Host=simulated;Username=sim");
         var serverClock = new ServerClock(Clock);
         _leases = new PostgresLeases(this, errors, serverClock, Clock, connection.Host.Threads);

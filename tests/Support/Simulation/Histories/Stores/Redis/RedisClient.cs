@@ -64,6 +64,12 @@ internal sealed class RedisClient
             case "add_ConnectionRestored":
                 _restored += (EventHandler<ConnectionFailedEventArgs>)args[0]!;
                 return null;
+            case "remove_ConnectionFailed":
+                _failed -= (EventHandler<ConnectionFailedEventArgs>)args[0]!;
+                return null;
+            case "remove_ConnectionRestored":
+                _restored -= (EventHandler<ConnectionFailedEventArgs>)args[0]!;
+                return null;
             default:
                 return method switch
                 {
