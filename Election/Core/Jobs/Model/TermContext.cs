@@ -7,7 +7,7 @@ internal sealed record TermContext(WorkContext Context, Leadership Leadership, P
 {
     public ElectionContext Election => Context.Election;
 
-    /// <summary>The code for which this term's lease is kept. A migration has another lease than its election.</summary>
+    /// <summary>The code for which this term's lease is kept. A migration has a separate lease.</summary>
     public RunningCode Code { get => field ?? Election.Code; init; }
 
     /// <summary>A timestamp of <see cref="Clock"/>.</summary>

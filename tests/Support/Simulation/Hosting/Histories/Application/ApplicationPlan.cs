@@ -49,7 +49,8 @@ internal sealed record ApplicationPlan(
 
     public override string ToString() =>
         $"{Main} ({AwaitedJob}); {OnceJob} {OnceJobTime} s; {string.Join(", ", Services)}; job {Job}; " +
-        $"tenants {Tenants}; the server stops in {ServerStopTime} s{(HasLingeringService ? "; a service lingers" : "")}";
+        $"tenants {Tenants}; the server stops in {ServerStopTime} s" +
+        (HasLingeringService ? "; a service lingers" : "");
 
     private static ServiceKind DrawKind(SeededRandom random) => random.Pick<ServiceKind>(Enum.GetValues<ServiceKind>());
 
