@@ -57,6 +57,16 @@ public sealed class RecordUpgradeTests
     }
 
     [Fact]
+    public void A_run_without_a_scheduled_time_does_not_list_an_occurrence_that_is_still_due()
+    {
+        var state = Nightly with { Plan = new() { Scheduled = Due, IsFailing = false } };
+
+        var record = Read(state, [Run(Due.AddMinutes(5), "canceled")]);
+
+        Assert.Empty(record.Unfinished.ListTimes());
+    }
+
+    [Fact]
     public void A_run_that_a_crash_has_left_without_a_plan_can_be_canceled()
     {
         var record = Read(Nightly with { State = "running", LastRun = Due, NextRun = Due.AddDays(1) }, []);

@@ -20,7 +20,7 @@ internal static class RecordUpgrade
             return record;
 
         var plan = state.Plan ?? InferPlan(state, record.Runs);
-        var unfinished = ListUndatedRuns(record, state, plan.Current);
+        var unfinished = ListUndatedRuns(record, state, plan);
         if (LacksCurrentRun(state, plan))
             plan = plan with { Current = InferCurrentRun(state with { Plan = plan, LastRuns = record.Runs }) };
 
@@ -94,7 +94,7 @@ internal static class RecordUpgrade
     /// Adds and removes the unfinished occurrences of runs that have no scheduled time. Each run is attributed to the
     /// latest occurrence before its start.
     /// </summary>
-    private static UnfinishedList ListUndatedRuns(JobRecord record, JobState state, SavedRun? current)
+    private static UnfinishedList ListUndatedRuns(JobRecord record, JobState state, SavedPlan plan)
     {
         var list = record.Unfinished;
         if (!state.HasCronSchedule)
@@ -105,7 +105,7 @@ internal static class RecordUpgrade
         if (undated.Count == 0 || !canChangeList || JobSchedule.ParseCron(state.Schedule) is not { } schedule)
             return list;
 
-        var dated = undated.Select(run => run with { ScheduledTime = Attribute(run, schedule, current) })
+        var dated = undated.Select(run => run with { ScheduledTime = Attribute(run, schedule, plan.Current) })
             .Where(run => run.ScheduledTime is not null)
             .ToList();
         var times = list.ListTimes();
@@ -113,8 +113,9 @@ internal static class RecordUpgrade
         {
             var outcome = attempts.Any(run => run.HasSucceeded) ? PastRun.Done : attempts.Last().Outcome;
             var count = attempts.Sum(run => run.Outcome == PastRun.Missed ? 0 : Math.Clamp(run.Retries, 0, 1000) + 1);
-            // The rules list the current run when they close it.
-            if (outcome == PastRun.Done || attempts.Key != current?.Time)
+            // The rules account for the current run and for an occurrence that is still due.
+            var isOpen = attempts.Key == plan.Current?.Time || attempts.Key >= plan.Scheduled;
+            if (outcome == PastRun.Done || !isOpen)
                 times = UnfinishedRun.Apply(times, new(attempts.Key, outcome, count));
         }
 
