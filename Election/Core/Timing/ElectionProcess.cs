@@ -11,7 +11,7 @@ internal abstract class ElectionProcess
     /// <summary>The current process of the operating system.</summary>
     public static ElectionProcess Default { get; } = new CurrentProcess();
 
-    /// <inheritdoc cref="Environment.ExitCode"/>
+    /// <summary>The code with which the process exits, unless its <c>Main</c> returns one.</summary>
     public abstract int ExitCode { get; set; }
 
     /// <summary>Ends the process with <see cref="ExitCode"/>, without running its <c>finally</c> blocks.</summary>

@@ -72,6 +72,7 @@ internal sealed class HostProcess
         };
         _lifetime = _host.Services.GetRequiredService<IHostApplicationLifetime>();
         _lifetime.ApplicationStopping.Register(() => OnStopRequested(StopCause.Library));
+        _lifetime.ApplicationStopped.Register(() => HostStoppedAt = Now);
     }
 
     public Node Node { get; }
@@ -93,8 +94,8 @@ internal sealed class HostProcess
 
     public bool IsServerStopping { get; set; }
 
-    /// <summary>Whether the last <c>StoppedAsync</c> has returned.</summary>
-    public bool HasHostStopped => _lifetime.ApplicationStopped.IsCancellationRequested;
+    /// <summary>When the last <c>StoppedAsync</c> returned, or null.</summary>
+    public long? HostStoppedAt { get; private set; }
 
     public bool HasRunFinallyBlock { get; private set; }
 

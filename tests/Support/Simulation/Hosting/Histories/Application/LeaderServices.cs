@@ -1,4 +1,3 @@
-using AspireElection.Partitions;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 

@@ -23,6 +23,10 @@ internal sealed class ExitChecks(Deployment deployment)
     private static readonly TimeSpan TestLimit = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<HostProcess, long> _busyAt = [];
+    private readonly HashSet<HostProcess> _ignoringStop = [];
+
+    /// <summary>Whether the process has kept waiting for its job after its stop was requested.</summary>
+    public bool HasIgnoredStop(HostProcess process) => _ignoringStop.Contains(process);
 
     /// <summary>Called at short intervals for each process that is alive.</summary>
     public void Check(HostProcess process)
@@ -51,25 +55,31 @@ internal sealed class ExitChecks(Deployment deployment)
             return;
         }
 
-        // No host handles a signal before its start, and every host throws if its start is canceled.
-        var isOutsideLibrary = stop.Phase == MainPhase.Preparing;
-        var isCanceledBeforeHost = stop is { Cause: not StopCause.Signal, Phase: MainPhase.WaitingBeforeStart } &&
-            exception is OperationCanceledException;
-        if (isOutsideLibrary || isCanceledBeforeHost)
+        // No host handles a signal before its start, and every host throws if it is stopped before its start.
+        var isKilledOutsideLibrary = stop.Phase == MainPhase.Preparing && ending == Ending.Signal;
+        var isCanceledBeforeHost = stop.Phase is MainPhase.WaitingBeforeStart or MainPhase.Preparing &&
+            stop.Cause != StopCause.Signal && exception is OperationCanceledException;
+        if (isKilledOutsideLibrary || isCanceledBeforeHost)
             return;
 
         if (exception is not null)
             deployment.Fail(HostPromises.ExitsAreOrderly, $"{process} crashed with {exception}");
-        else if (!process.HasRunFinallyBlock)
-            deployment.Fail(HostPromises.ExitsAreOrderly, $"{process} skipped its finally block", CauseOfSkip(stop));
-        else
-            CheckExitCode(process, stop);
+
+        if (!process.HasRunFinallyBlock)
+        {
+            var message = $"{process} skipped its finally block";
+            deployment.Fail(HostPromises.ExitsAreOrderly, message, CauseOfSkip(stop.Phase, ending));
+        }
+
+        CheckExitCode(process, stop);
     }
 
-    private static KnownFault? CauseOfSkip(StopRequest stop) =>
-        stop is { Cause: StopCause.Signal, Phase: MainPhase.WaitingBeforeStart or MainPhase.Starting }
-            ? KnownFault.SignalSkipsFinallyBlocks
-            : null;
+    private static KnownFault? CauseOfSkip(MainPhase phase, Ending ending) => (phase, ending) switch
+    {
+        (MainPhase.Starting, Ending.ExitWasCalled) or (MainPhase.WaitingBeforeStart, Ending.Signal) =>
+            KnownFault.SignalSkipsFinallyBlocks,
+        _ => null,
+    };
 
     private bool NeedsExit(Execution execution)
     {
@@ -90,8 +100,10 @@ internal sealed class ExitChecks(Deployment deployment)
     private void CheckExitCode(HostProcess process, StopRequest stop)
     {
         var isFailure = stop.Cause is StopCause.Library or StopCause.ServiceCall;
-        var isExplicitWait = stop.Phase is MainPhase.WaitingBeforeStart or MainPhase.WaitingAfterStart;
-        if (!isExplicitWait && process.ExitCode != (isFailure ? 1 : 0))
+        // A program whose explicit wait is interrupted has not done its work, so it may have the signal's code.
+        var isInterruptedWait =
+            stop is { Cause: StopCause.Signal, Phase: MainPhase.WaitingBeforeStart or MainPhase.WaitingAfterStart };
+        if (!isInterruptedWait && process.ExitCode != (isFailure ? 1 : 0))
             deployment.Fail(HostPromises.ExitCodesShowTheCause, $"{process} exited with {process.ExitCode}: {stop}");
     }
 
@@ -103,23 +115,30 @@ internal sealed class ExitChecks(Deployment deployment)
         var idleSince = _busyAt.GetValueOrDefault(process, stop.At);
         var elapsed = deployment.Faults.GetRunningTime(process, stop.At);
         var idle = deployment.Faults.GetRunningTime(process, idleSince);
-        if (process.Phase == MainPhase.WaitingAfterStart && elapsed > IdleLimit)
-            FailAndKill(process, "still waits for its job", KnownFault.WaitAfterStartIgnoresStop);
-        else if (elapsed > StopLimit)
+        if (process.Phase == MainPhase.WaitingAfterStart && elapsed > IdleLimit && _ignoringStop.Add(process))
+            Fail(process, "still waits for its job");
+
+        if (elapsed > StopLimit)
             FailAndKill(process, $"still runs {elapsed.TotalSeconds:0} s after its stop was requested");
         else if (idle > IdleLimit && !deployment.Faults.HaveDisturbed(process, stop.At))
             FailAndKill(process, "has nothing to wait for, and still runs");
     }
 
     private bool IsBusy(HostProcess process) =>
-        process.Phase == MainPhase.Preparing ||
+        process.Phase is MainPhase.Preparing or MainPhase.WaitingAfterStart ||
         process.IsServerStopping ||
-        (process.HasHostStopped && deployment.Application.HasLingeringService) ||
+        (process.HostStoppedAt is not null && deployment.Application.HasLingeringService) ||
         process.Executions.Any(execution => execution.IsRunning && execution.Kind != WorkKind.LeftBehind);
 
-    private void FailAndKill(HostProcess process, string problem, KnownFault? cause = null)
+    private void Fail(HostProcess process, string problem)
     {
+        var cause = HasIgnoredStop(process) ? KnownFault.WaitAfterStartIgnoresStop : null;
         deployment.Fail(HostPromises.StopsEndInTime, $"{process} {problem}", cause);
+    }
+
+    private void FailAndKill(HostProcess process, string problem)
+    {
+        Fail(process, problem);
         deployment.Kill(process);
     }
 

@@ -16,7 +16,7 @@ internal sealed record KnownFault(string Description)
         new("A signal during the migrations, or during a wait before the start, skips the finally blocks of Main.");
 
     public static KnownFault WaitAfterStartIgnoresStop { get; } =
-        new("A wait after the host's start ignores signals and StopApplication.");
+        new("A wait after the host's start ignores every stop, so a lease that is kept for an exit is given up too.");
 
     public static KnownFault BrokenMigrationHangsTest { get; } =
         new("On a test server, the host's start retries a broken migration forever.");

@@ -41,8 +41,14 @@ internal sealed class WorkChecks(Deployment deployment)
         return execution.StopRequestedAt is { } since && deployment.Faults.HaveDisturbed(execution.Process, since);
     }
 
-    private KnownFault? CauseOf(Execution earlier) =>
-        deployment.Application.HasLingeringService && earlier.Process.HasHostStopped
-            ? KnownFault.LeaseEndsBeforeProcess
-            : null;
+    private KnownFault? CauseOf(Execution earlier)
+    {
+        if (deployment.Exits.HasIgnoredStop(earlier.Process))
+            return KnownFault.WaitAfterStartIgnoresStop;
+
+        // A lease that was released, instead of left to expire, moves sooner.
+        var sinceHostStopped = deployment.Now - earlier.Process.HostStoppedAt;
+        var hasExpired = sinceHostStopped > deployment.History.Plan.LeaseDuration.Ticks / 2;
+        return deployment.Application.HasLingeringService && hasExpired ? KnownFault.LeaseEndsBeforeProcess : null;
+    }
 }
