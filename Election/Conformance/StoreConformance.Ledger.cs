@@ -208,11 +208,26 @@ public abstract partial class StoreConformance<TStore>
         {
             for (var write = 0; Clock.GetTimestamp() < deadline; write++)
             {
-                await Write(store, term, "key", $"{write}");
+                await WriteWithKnownOutcome(store, term, $"{write}");
                 onAcknowledged(write);
             }
         });
     });
+
+    /// <summary>
+    /// A store may not know the outcome of a write that is in flight when its term ends. It must know that of the next.
+    /// </summary>
+    private async Task WriteWithKnownOutcome(IElectionStore store, Term term, string value)
+    {
+        try
+        {
+            await Write(store, term, "key", value);
+        }
+        catch (StoreUnavailableException)
+        {
+            await Write(store, term, "key", value);
+        }
+    }
 
     private Term CreateTerm(string node, long token) => new(Election, new CandidateId(node, "mine"), token);
 
