@@ -9,6 +9,8 @@ namespace AspireElection.Tests.Faults;
 [Suite(TestSuite.Faults)]
 public sealed class DeadLeaderTests(ITestOutputHelper output)
 {
+    private const string ShowsInformation = "Logging__Console__LogLevel__Default=Information";
+
     private static readonly TimeSpan s_leaseDuration = TimeSpan.FromMinutes(2);
 
     /// <summary>
@@ -58,7 +60,8 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     private async Task KillTwoAsync(string store)
     {
         // A group of five peers keeps its majority after two are killed.
-        await using var cluster = await Cluster.StartAsync(store, s_leaseDuration, store == "quorum" ? 5 : 3);
+        await using var cluster = await Cluster.StartAsync(
+            store, s_leaseDuration, store == "quorum" ? 5 : 3, variables: ShowsInformation);
         var dead = await cluster.WaitForLeaderAsync();
         var killed = dead.Process.Kill();
         await dead.Process.WaitForExitAsync();
@@ -67,10 +70,20 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         output.WriteLine($"{store}: {after.TotalMilliseconds:0} ms");
         TimingBounds.AssertAtMost(s_immediateFailover, after, "The failover");
         Assert.NotSame(dead, next);
+        await Wait.UntilAsync(() => cluster.Nodes.Sum(CountEarlyFailovers) > 0, "a node logs its early failover");
 
-        // Whatever killed one leader may kill the next, so the second failover waits for the lease to expire.
+        // Whatever killed one leader may kill the next, so a node that has replaced the first waits for the lease. A
+        // slow node may have seen the successor before the exit, and has then replaced none.
+        var haveAllReplacedOne = cluster.Followers.All(node => CountEarlyFailovers(node) > 0);
         next.Process.Kill();
         await next.Process.WaitForExitAsync();
-        await Assert.ThrowsAsync<TimeoutException>(() => cluster.WaitForLeaderAsync(s_immediateFailover));
+        var error = await Record.ExceptionAsync(() => cluster.WaitForLeaderAsync(s_immediateFailover));
+
+        Assert.All(cluster.Nodes, node => Assert.InRange(CountEarlyFailovers(node), 0, 1));
+        if (haveAllReplacedOne)
+            Assert.IsType<TimeoutException>(error);
     }
+
+    private static int CountEarlyFailovers(Node node) => node.Process.Output.Concat(node.Process.Errors)
+        .Count(line => line.Contains("without waiting for it to expire", StringComparison.Ordinal));
 }

@@ -49,8 +49,12 @@ public sealed class DashboardTelemetryTests
         Wait.UntilAsync<string>("three members that respond", TimeSpan.FromSeconds(60), async () =>
         {
             var view = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(worker, "/election")))![0];
-            foreach (var member in view.Members) await http.GetStringAsync(new Uri(new Uri(member.Address!), "/"));
-            return (view.Members.Length == 3 ? "visited" : null, view.ToString());
+            // A replica that waits for its migrations is already a member, but does not listen yet.
+            var addresses = view.Members.Select(member => member.Address).OfType<string>().ToList();
+            foreach (var address in addresses)
+                await http.GetStringAsync(new Uri(new Uri(address), "/"));
+
+            return (addresses.Count == 3 ? "visited" : null, view.ToString());
         });
 
     private static Task<string> WaitForTelemetryAsync(
