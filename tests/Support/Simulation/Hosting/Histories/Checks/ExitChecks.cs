@@ -7,8 +7,16 @@ internal sealed class ExitChecks(Deployment deployment)
 {
     private static readonly TimeSpan ShutdownTimeout = new HostOptions().ShutdownTimeout;
 
-    /// <summary>After its shutdown timeout, a process may still wait for a store that does not respond.</summary>
-    private static readonly TimeSpan StopLimit = ShutdownTimeout + TimeSpan.FromSeconds(15);
+    /// <summary>
+    /// The host's disposal follows its shutdown timeout. It waits for hung work until the hang limit, which for a run
+    /// that may finish includes the drain limit, and then records the end of the term.
+    /// </summary>
+    private static readonly TimeSpan StopLimit = ShutdownTimeout + TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// If the lease is lost meanwhile, the disposal also waits one lease duration for the work, and one for the store.
+    /// </summary>
+    private static readonly TimeSpan StopLimitInOutage = StopLimit + (2 * new ElectionOptions().LeaseDuration);
 
     /// <summary>How long a stop may continue when it waits neither for the application nor for a fault.</summary>
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(3);
@@ -118,9 +126,10 @@ internal sealed class ExitChecks(Deployment deployment)
         if (process.Phase == MainPhase.WaitingAfterStart && elapsed > IdleLimit && _ignoringStop.Add(process))
             Fail(process, "still waits for its job");
 
-        if (elapsed > StopLimit)
+        var isDisturbed = deployment.Faults.HaveDisturbed(process, stop.At);
+        if (elapsed > (isDisturbed ? StopLimitInOutage : StopLimit))
             FailAndKill(process, $"still runs {elapsed.TotalSeconds:0} s after its stop was requested");
-        else if (idle > IdleLimit && !deployment.Faults.HaveDisturbed(process, stop.At))
+        else if (idle > IdleLimit && !isDisturbed)
             FailAndKill(process, "has nothing to wait for, and still runs");
     }
 
