@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Hosting.Histories;
 
-/// <summary>Stands for Kestrel, which serves requests from its start until its stop has ended.</summary>
+/// <summary>Imitates Kestrel, which serves requests from its start until its stop has ended.</summary>
 internal sealed class WebServer(HostProcess process, double stopTime) : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)

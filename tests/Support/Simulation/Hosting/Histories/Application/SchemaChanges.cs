@@ -53,7 +53,7 @@ internal sealed class SchemaChanges(HostProcess process, ModelDatabase database,
             database.Apply(change);
     }
 
-    /// <summary>Stands for SQL files, EF Core migrations, or a function without a version.</summary>
+    /// <summary>Imitates SQL files, EF Core migrations, or a function without a version.</summary>
     /// <remarks>The library identifies a real function by its assembly, which both simulated builds share.</remarks>
     private sealed class UnversionedStep(SchemaChanges changes, Change change) : IMigrationStep
     {
