@@ -74,7 +74,7 @@ services:
 
   # The OTLP port 18889 accepts telemetry without authentication, so it is not published.
   aspire:
-    image: mcr.microsoft.com/aspire/dashboard:17.0
+    image: mcr.microsoft.com/aspire/dashboard:17.0.0
     ports:
       - 127.0.0.1:18888:18888
     restart: unless-stopped

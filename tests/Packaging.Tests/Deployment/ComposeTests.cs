@@ -28,7 +28,7 @@ public sealed class ComposeTests
         Assert.Equal(
             [
                 Images.Dashboard, Images.Worker, Images.Worker, Images.Worker,
-                "mcr.microsoft.com/aspire/dashboard:17.0", "postgres:18", "redis:8",
+                "mcr.microsoft.com/aspire/dashboard:17.0.0", "postgres:18", "redis:8",
             ],
             file.Images.Order(StringComparer.Ordinal));
         Assert.Equal(
