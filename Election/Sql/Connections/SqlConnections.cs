@@ -36,6 +36,7 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _allClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
+    private readonly HashSet<DbConnection> _borrowed = [];
     private readonly Dictionary<DbConnection, long> _replaceAt = [];
     private readonly List<DbConnection> _kept = [];
     private readonly int _maxKept = Math.Min(target.MaxPoolSize / 2 ?? int.MaxValue, StatementRunner.MaxConcurrency);
@@ -115,7 +116,11 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
             lock (_gate)
             {
                 if (connection is not null)
+                {
+                    _borrowed.Remove(connection);
                     _replaceAt.Remove(connection);
+                }
+
                 if (--_openCount == 0 && _isDisposed)
                     _allClosed.TrySetResult();
             }
@@ -147,6 +152,7 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
         // The limit is separate from the statement's, so that a slow open still serves a later statement.
         using var limit = new CancellationTokenSource(RequestTimeout.Max * 2, BootClock.Instance);
         DbConnection? connection = null;
+        DbConnection? ready = null;
         try
         {
             lock (_gate)
@@ -162,21 +168,45 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
                     await target.Dialect.OpenAsync(connection, target.IsMySqlData ? default : limit.Token);
                 return connection;
             });
-            await sessions.CheckInAdvanceAsync(connection);
-            lock (_gate)
-                _replaceAt[connection] = BootClock.Instance.After(_keepTime);
+            if (TryBorrow(connection, isReplacement: waiter is null))
+            {
+                await sessions.CheckInAdvanceAsync(connection);
+                lock (_gate)
+                    _replaceAt[connection] = BootClock.Instance.After(_keepTime);
+                ready = connection;
+            }
         }
         catch (Exception exception)
         {
             waiter?.TrySetException(exception);
+        }
+
+        if (ready is null)
+        {
             await CloseAsync(connection);
             return false;
         }
 
-        if (waiter?.TrySetResult(connection) == true)
+        if (waiter?.TrySetResult(ready) == true)
             return true;
-        await ReturnAsync(connection);
+        await ReturnAsync(ready);
         return false;
+    }
+
+    /// <summary>
+    /// A session check outlasts a statement that has timed out, so the limit on statements does not bound the checks.
+    /// </summary>
+    /// <returns>False if the statement has to wait for a connection that the store already has.</returns>
+    private bool TryBorrow(DbConnection connection, bool isReplacement)
+    {
+        lock (_gate)
+        {
+            if (_borrowed.Count >= StatementRunner.GetConnectionLimit(target) && !isReplacement)
+                return false;
+
+            _borrowed.Add(connection);
+            return true;
+        }
     }
 
     /// <summary>Passes a connection on or keeps it, and returns the connection to close, if any.</summary>

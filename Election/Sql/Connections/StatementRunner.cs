@@ -16,14 +16,17 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
 
     // SQLite has one writer, so concurrent statements would only wait for each other's file locks.
     private readonly SemaphoreSlim _slots = new(target.Dialect.Kind == SqlDialect.Sqlite ? 1 : MaxConcurrency);
-    private readonly SemaphoreSlim _unfinished =
-        new(Math.Clamp(target.MaxPoolSize / 2 ?? MaxUnfinished, 2, MaxUnfinished));
+    private readonly SemaphoreSlim _unfinished = new(GetConnectionLimit(target));
 
     private readonly SessionCheck _sessions = sessions;
     private readonly SqlConnections _connections = new(target, sessions);
 
     private DemotedSessions Demoted =>
         LazyInitializer.EnsureInitialized(ref field, () => new(target.Dialect, _connections));
+
+    /// <summary>Returns how many connections the store may occupy, which leaves half of a small pool free.</summary>
+    public static int GetConnectionLimit(SqlTarget target) =>
+        Math.Clamp(target.MaxPoolSize / 2 ?? MaxUnfinished, 2, MaxUnfinished);
 
     /// <exception cref="StoreUnavailableException">The statement failed or timed out.</exception>
     public async Task<T> RunAsync<T>(

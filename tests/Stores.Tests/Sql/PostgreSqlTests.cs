@@ -1,5 +1,7 @@
+using System.Data.Common;
 using AspireElection.Fencing;
 using AspireElection.Stores.Sql;
+using AspireElection.Tests.Faults.Harness;
 using AspireElection.Tests.Servers;
 using Npgsql;
 
@@ -76,6 +78,27 @@ public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBa
     }
 
     [Fact]
+    public async Task Session_checks_that_get_no_response_occupy_at_most_half_of_the_pool()
+    {
+        const int PoolSize = 8;
+        var proxy = DisposeAfterTest(new TcpProxy(database.Server.Port));
+        var pool = $"{Database.PoolSettings(Table, PoolSize)};Port={proxy.Port}";
+        var adapter = OpenAdapter(pool);
+        foreach (var connection in await OpenConnectionsAsync(pool, PoolSize))
+            await connection.CloseAsync();
+
+        proxy.BlackHole();
+        for (var statement = 0; statement < PoolSize; statement++)
+        {
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => adapter.GetTimeAsync(timeout.Token).AsTask());
+        }
+
+        // An idle connection opens without a round trip, whereas a new one cannot open at all.
+        await OpenConnectionsAsync(pool, PoolSize / 2);
+    }
+
+    [Fact]
     public async Task A_standby_is_refused_with_the_reason()
     {
         var primary = DisposeAfterTest(new PostgresServer());
@@ -110,5 +133,18 @@ public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBa
 
         await using var command = source.CreateCommand($"SELECT record_key FROM {Table}");
         Assert.Equal($"{Election}.lease", await command.ExecuteScalarAsync());
+    }
+
+    private async Task<List<DbConnection>> OpenConnectionsAsync(string settings, int count)
+    {
+        List<DbConnection> connections = [];
+        while (connections.Count < count)
+        {
+            var connection = DisposeAfterTest(Database.CreateConnection(settings));
+            await connection.OpenAsync(TestCancellation);
+            connections.Add(connection);
+        }
+
+        return connections;
     }
 }
