@@ -70,20 +70,31 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         output.WriteLine($"{store}: {after.TotalMilliseconds:0} ms");
         TimingBounds.AssertAtMost(s_immediateFailover, after, "The failover");
         Assert.NotSame(dead, next);
-        await Wait.UntilAsync(() => cluster.Nodes.Sum(CountEarlyFailovers) > 0, "a node logs its early failover");
+        await Wait.UntilAsync(
+            () => cluster.Nodes.SelectMany(ListEarlyFailovers).Any(), "a node logs its early failover");
 
         // Whatever killed one leader may kill the next, so a node that has replaced the first waits for the lease. A
         // slow node may have seen the successor before the exit, and has then replaced none.
-        var haveAllReplacedOne = cluster.Followers.All(node => CountEarlyFailovers(node) > 0);
+        var secondTerm = $"term {next.Process.LastStatus!.Term} ";
         next.Process.Kill();
         await next.Process.WaitForExitAsync();
         var error = await Record.ExceptionAsync(() => cluster.WaitForLeaderAsync(s_immediateFailover));
 
-        Assert.All(cluster.Nodes, node => Assert.InRange(CountEarlyFailovers(node), 0, 1));
-        if (haveAllReplacedOne)
+        if (error is null)
+        {
+            await Wait.UntilAsync(
+                () => cluster.Nodes.SelectMany(ListEarlyFailovers)
+                    .Any(line => line.Contains(secondTerm, StringComparison.Ordinal)),
+                "a node logs the second early failover");
+        }
+        else
+        {
             Assert.IsType<TimeoutException>(error);
+        }
+
+        Assert.All(cluster.Nodes, node => Assert.InRange(ListEarlyFailovers(node).Count(), 0, 1));
     }
 
-    private static int CountEarlyFailovers(Node node) => node.Process.Output.Concat(node.Process.Errors)
-        .Count(line => line.Contains("without waiting for it to expire", StringComparison.Ordinal));
+    private static IEnumerable<string> ListEarlyFailovers(Node node) => node.Process.Output.Concat(node.Process.Errors)
+        .Where(line => line.Contains("without waiting for it to expire", StringComparison.Ordinal));
 }

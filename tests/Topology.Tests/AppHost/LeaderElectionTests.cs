@@ -46,13 +46,14 @@ public sealed class LeaderElectionTests
             ["--store", store],
             worker => worker.WithEnvironment("AspireElection__Jobs__report__Schedule", "*/5 * * * * *"));
 
-        await MigrationsAsync(topology, await topology.WaitForAgreementAsync(replicas: 3));
+        await CountMigrationRunsAsync(topology, await topology.WaitForAgreementAsync(replicas: 3));
         await ResignCheck.CheckAsync(topology);
         var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = before.Single(v => v.IsLeader);
         Assert.All(before, v => Assert.Equal(store, v.Store));
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
-        var migrated = await MigrationsAsync(topology, before);
+        var runs = await CountMigrationRunsAsync(topology, before);
+        var applied = await ListAppliedMigrationsAsync(topology);
 
         var stop = await topology.Application.ResourceCommands.ExecuteCommandAsync(
             leader.NodeId, KnownResourceCommands.StopCommand);
@@ -61,7 +62,8 @@ public sealed class LeaderElectionTests
 
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
-        Assert.Equal(migrated, await MigrationsAsync(topology, after));
+        Assert.Equal(runs, await CountMigrationRunsAsync(topology, after));
+        Assert.Equal(applied, await ListAppliedMigrationsAsync(topology));
         await topology.WaitForJobsAsync(successor, "the cron job has succeeded", jobs =>
             jobs.Any(j => j is { Job: "report", Runs: > 0, LastError: null }));
         await AssertWarmCacheAsync(topology, after);
@@ -139,12 +141,13 @@ public sealed class LeaderElectionTests
             .WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>
-    /// Returns the applied migrations and their terms from the database, and asserts that the migrations job has run
-    /// at most once per replica. One that starts during a run does not rely on it, and runs with nothing to apply.
+    /// Returns how often the migrations job has run, which must be at most once per replica. One that starts during a
+    /// run does not rely on it, and runs with nothing to apply.
     /// </summary>
-    private static async Task<string[]> MigrationsAsync(
+    private static async Task<long> CountMigrationRunsAsync(
         RunningTopology topology, IReadOnlyList<ElectionView> replicas)
     {
+        long runs = 0;
         foreach (var replica in replicas)
         {
             var jobs = await topology.WaitForJobsAsync(replica, "migrations have run", all =>
@@ -152,8 +155,14 @@ public sealed class LeaderElectionTests
             var migrations = jobs.Single(j => j.Job == "migrations");
             Assert.InRange(migrations.Runs, 1, s_names.Length);
             Assert.Null(migrations.LastError);
+            runs = Math.Max(runs, migrations.Runs);
         }
 
+        return runs;
+    }
+
+    private static async Task<string[]> ListAppliedMigrationsAsync(RunningTopology topology)
+    {
         await using var database =
             NpgsqlDataSource.Create((await topology.Application.GetConnectionStringAsync("postgres"))!);
         await using var command =
