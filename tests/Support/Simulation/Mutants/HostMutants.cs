@@ -8,6 +8,7 @@ internal sealed record HostMutant(string Promise, Mutant Mutant);
 /// <summary>Defects in how a node starts and exits.</summary>
 internal static class HostMutants
 {
+    private const string Candidate = "Core/Candidates/Candidate.cs";
     private const string ElectionService = "Core/Hosting/ElectionService.cs";
     private const string HostStop = "Core/Candidates/Stopping/HostStop.cs";
     private const string InterruptedStart = "Core/Hosting/InterruptedStart.cs";
@@ -69,5 +70,9 @@ internal static class HostMutants
             "a started host does not start its candidate",
             "a node that has not waited for a job never leads",
             new Edit(ElectionService, "candidate.Lifetime.TryStart();", ";"))),
+        new(HostPromises.NothingThrows, new(
+            "a resignation assumes a term",
+            "an operator's command throws on a follower",
+            new Edit(Candidate, "if (Leadership is { } held)", "var held = Leadership!; if (held.IsTrusted)"))),
     ];
 }
