@@ -124,12 +124,14 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
         using var host = await StartHostAsync("node-1", log, options => options.WhileLeading.Add(_ => workEnds.Task));
         var leader = host.GetElection(Election);
         await Until(() => leader.IsLeader, "node-1 leads");
-        var next = Acquire(CreateStore(), CreateCandidacy("node-2", LongLease, priority: 1));
+        var next = Acquire(CreateStore(), CreateCandidacy("node-2", LongLease));
         await UntilWaiting(1);
 
         await TerminateHolderAsync();
         await Until(() => Contains(log, "has closed; stepping down"), "node-1 has noticed");
         Assert.False(next.IsCompleted);
+        // Otherwise node-1 campaigns again, and a priority would give node-2 a head start of only 100 ms.
+        leader.Standby = true;
         workEnds.SetResult();
 
         Assert.False((await next).PreviousTermReleased);
