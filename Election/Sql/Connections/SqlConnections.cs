@@ -36,6 +36,7 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _allClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
+    private readonly HashSet<TaskCompletionSource<DbConnection>> _waitersAtLimit = [];
     private readonly HashSet<DbConnection> _borrowed = [];
     private readonly Dictionary<DbConnection, long> _replaceAt = [];
     private readonly List<DbConnection> _kept = [];
@@ -92,7 +93,10 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
         finally
         {
             lock (_gate)
+            {
                 _waiters.Remove(waiter);
+                _waitersAtLimit.Remove(waiter);
+            }
         }
     }
 
@@ -115,10 +119,10 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
         {
             lock (_gate)
             {
-                if (connection is not null)
+                if (connection is not null && _borrowed.Remove(connection))
                 {
-                    _borrowed.Remove(connection);
                     _replaceAt.Remove(connection);
+                    OpenForWaiterAtLimit();
                 }
 
                 if (--_openCount == 0 && _isDisposed)
@@ -168,7 +172,7 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
                     await target.Dialect.OpenAsync(connection, target.IsMySqlData ? default : limit.Token);
                 return connection;
             });
-            if (TryBorrow(connection, isReplacement: waiter is null))
+            if (TryBorrow(connection, waiter))
             {
                 await sessions.CheckInAdvanceAsync(connection);
                 lock (_gate)
@@ -194,19 +198,39 @@ internal sealed class SqlConnections(SqlTarget target, SessionCheck sessions) : 
     }
 
     /// <summary>
-    /// A session check outlasts a statement that has timed out, so the limit on statements does not bound the checks.
+    /// Counts a connection toward the store's limit. At that limit, returns false, and the statement waits until
+    /// another connection is returned or closed.
     /// </summary>
-    /// <returns>False if the statement has to wait for a connection that the store already has.</returns>
-    private bool TryBorrow(DbConnection connection, bool isReplacement)
+    /// <remarks>
+    /// The limit on statements is not enough, because a session check outlasts a statement that has timed out.
+    /// </remarks>
+    private bool TryBorrow(DbConnection connection, TaskCompletionSource<DbConnection>? waiter)
     {
         lock (_gate)
         {
-            if (_borrowed.Count >= StatementRunner.GetConnectionLimit(target) && !isReplacement)
-                return false;
+            // A replacement is exempt, because the connection that it replaces is closed only afterwards.
+            if (waiter is null || _borrowed.Count < StatementRunner.GetConnectionLimit(target))
+            {
+                _borrowed.Add(connection);
+                return true;
+            }
 
-            _borrowed.Add(connection);
-            return true;
+            if (_waiters.Contains(waiter))
+                _waitersAtLimit.Add(waiter);
+
+            return false;
         }
+    }
+
+    /// <summary>Uses the capacity that a closed connection has left. The caller must hold the lock.</summary>
+    private void OpenForWaiterAtLimit()
+    {
+        var waiter = _waiters.Find(_waitersAtLimit.Contains);
+        if (waiter is null)
+            return;
+
+        _waitersAtLimit.Remove(waiter);
+        _ = IsolatedTask.Start(() => OpenForAsync(waiter));
     }
 
     /// <summary>Passes a connection on or keeps it, and returns the connection to close, if any.</summary>

@@ -24,7 +24,7 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
     private DemotedSessions Demoted =>
         LazyInitializer.EnsureInitialized(ref field, () => new(target.Dialect, _connections));
 
-    /// <summary>Returns how many connections the store may occupy, which leaves half of a small pool free.</summary>
+    /// <summary>Returns how many connections statements may occupy: half of the pool, from two to eight.</summary>
     public static int GetConnectionLimit(SqlTarget target) =>
         Math.Clamp(target.MaxPoolSize / 2 ?? MaxUnfinished, 2, MaxUnfinished);
 

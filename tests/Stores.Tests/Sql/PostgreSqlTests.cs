@@ -11,6 +11,8 @@ namespace AspireElection.Tests.Sql;
 [Collection<SqlOnPostgres>]
 public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBase(database)
 {
+    private const int PoolSize = 8;
+
     private string Direct => $"Port={database.Server.Port}";
 
     [Theory]
@@ -80,22 +82,28 @@ public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBa
     [Fact]
     public async Task Session_checks_that_get_no_response_occupy_at_most_half_of_the_pool()
     {
-        const int PoolSize = 8;
         var proxy = DisposeAfterTest(new TcpProxy(database.Server.Port));
-        var pool = $"{Database.PoolSettings(Table, PoolSize)};Port={proxy.Port}";
-        var adapter = OpenAdapter(pool);
-        foreach (var connection in await OpenConnectionsAsync(pool, PoolSize))
-            await connection.CloseAsync();
+        var adapter = await BlockSessionChecksAsync(proxy);
 
-        proxy.BlackHole();
-        for (var statement = 0; statement < PoolSize; statement++)
-        {
-            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
-            await Assert.ThrowsAsync<StoreUnavailableException>(() => adapter.GetTimeAsync(timeout.Token).AsTask());
-        }
+        await TimeOutAsync(adapter, statements: PoolSize / 2);
 
         // An idle connection opens without a round trip, whereas a new one cannot open at all.
-        await OpenConnectionsAsync(pool, PoolSize / 2);
+        await OpenConnectionsAsync(proxy, PoolSize / 2);
+    }
+
+    [Fact]
+    public async Task A_statement_stops_waiting_for_a_connection_when_the_session_checks_have_failed()
+    {
+        var proxy = DisposeAfterTest(new TcpProxy(database.Server.Port));
+        var adapter = await BlockSessionChecksAsync(proxy);
+        var waiting = adapter.GetTimeAsync(CancellationToken.None).AsTask();
+        await TimeOutAsync(adapter, statements: 2);
+
+        proxy.Cut();
+        proxy.Heal();
+
+        // The statement fails if the pool lends it a connection that was cut.
+        await Wait.UntilAsync(() => waiting.IsCompleted, "the statement has ended");
     }
 
     [Fact]
@@ -135,12 +143,35 @@ public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBa
         Assert.Equal($"{Election}.lease", await command.ExecuteScalarAsync());
     }
 
-    private async Task<List<DbConnection>> OpenConnectionsAsync(string settings, int count)
+    private static async Task TimeOutAsync(SqlRecordStore adapter, int statements)
+    {
+        for (var statement = 0; statement < statements; statement++)
+        {
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(100));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => adapter.GetTimeAsync(timeout.Token).AsTask());
+        }
+    }
+
+    private string PoolBehind(TcpProxy proxy) => $"{Database.PoolSettings(Table, PoolSize)};Port={proxy.Port}";
+
+    /// <summary>Fills a pool with idle connections, and lets the session checks on half of them hang.</summary>
+    private async Task<SqlRecordStore> BlockSessionChecksAsync(TcpProxy proxy)
+    {
+        foreach (var connection in await OpenConnectionsAsync(proxy, PoolSize))
+            await connection.CloseAsync();
+
+        var adapter = OpenAdapter(PoolBehind(proxy));
+        proxy.BlackHole();
+        await TimeOutAsync(adapter, statements: PoolSize / 2);
+        return adapter;
+    }
+
+    private async Task<List<DbConnection>> OpenConnectionsAsync(TcpProxy proxy, int count)
     {
         List<DbConnection> connections = [];
         while (connections.Count < count)
         {
-            var connection = DisposeAfterTest(Database.CreateConnection(settings));
+            var connection = DisposeAfterTest(Database.CreateConnection(PoolBehind(proxy)));
             await connection.OpenAsync(TestCancellation);
             connections.Add(connection);
         }
