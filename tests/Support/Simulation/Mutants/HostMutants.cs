@@ -71,7 +71,7 @@ internal static class HostMutants
             "a node that has not waited for a job never leads",
             new Edit(ElectionService, "candidate.Lifetime.TryStart();", ";"))),
         new(HostPromises.NothingThrows, new(
-            "a resignation assumes a term",
+            "a resignation assumes that the node leads",
             "an operator's command throws on a follower",
             new Edit(Candidate, "if (Leadership is { } held)", "var held = Leadership!; if (held.IsTrusted)"))),
     ];
