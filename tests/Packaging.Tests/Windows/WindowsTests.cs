@@ -125,13 +125,14 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     }
 
     [Fact]
-    public async Task NightlyJob_resolves_its_IANA_time_zone_and_starts_when_ICU_is_available()
+    public async Task NightlyJob_resolves_its_IANA_time_zone_when_ICU_is_available()
     {
         await wine.RequireAsync();
         using var database = new TcpListener(IPAddress.Loopback, 0);
         using var sample = StartNightlyJob(database, Wine.WithIcu);
 
-        await sample.WaitForOutputAsync("Application started");
+        // The schedule is created before the host, whose start then waits for a database that never responds.
+        await sample.WaitForOutputAsync("waiting for job 'migrations'");
     }
 
     [Theory]
