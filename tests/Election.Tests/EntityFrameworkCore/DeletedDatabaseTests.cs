@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore;
 namespace AspireElection.Tests.EntityFrameworkCore;
 
 /// <summary>The job states next to a SQLite database belong to that database.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class DeletedDatabaseTests : IDisposable
 {
     private readonly LockFolder _folder = new();

@@ -6,6 +6,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Tests.EntityFrameworkCore;
 
+[Suite(TestSuite.Slow)]
 public sealed class SqliteContextFenceTests : ContextFenceTests
 {
     private readonly LockFolder _folder = new();

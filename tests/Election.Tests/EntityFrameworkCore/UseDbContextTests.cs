@@ -11,6 +11,7 @@ using Microsoft.Extensions.Options;
 namespace AspireElection.Tests.EntityFrameworkCore;
 
 /// <summary>Elections on the SQLite or in-memory database of a context.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class UseDbContextTests : IDisposable
 {
     private readonly LockFolder _folder = new();

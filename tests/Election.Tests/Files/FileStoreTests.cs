@@ -164,7 +164,7 @@ public sealed class FileStoreTests : FolderFixture
         Assert.True(BootClock.Instance.GetElapsedTime(released, grant.AnchoredAt) >= TimeSpan.FromMilliseconds(250));
     }
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public async Task After_the_folder_is_wiped_a_candidate_rejoins_the_queue_and_waits_for_the_old_lease_to_end()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a directory that contains an open file.");

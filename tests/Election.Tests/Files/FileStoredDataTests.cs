@@ -3,7 +3,7 @@ using AspireElection.Tests.StoredData.Stores;
 
 namespace AspireElection.Tests.Files;
 
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 public sealed class FileStoredDataTests : IDisposable
 {
     private readonly FileFixtureStore _store = new();

@@ -26,7 +26,7 @@ public enum TermEnding
 /// Two elections share the library's real threads: one has a job, a service and partitions, and the other migrates.
 /// The leases last minutes, so no row can pass by waiting for them.
 /// </summary>
-[Suite(TestSuite.Smoke)]
+[Suite(TestSuite.Slow)]
 [Collection(ProcessWideListeners.Name)]
 public sealed class BlockedObserverTests : IAsyncDisposable
 {

@@ -6,6 +6,7 @@ using Microsoft.Extensions.FileProviders;
 
 namespace AspireElection.Tests.Hosting;
 
+[Suite(TestSuite.Slow)]
 public sealed class FileConfigurationTests : IDisposable
 {
     private const string Json = "staging.json";

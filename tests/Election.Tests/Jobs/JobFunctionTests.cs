@@ -18,7 +18,7 @@ public sealed class JobFunctionTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
-    [Theory]
+    [Theory, Suite(TestSuite.Slow)]
     [InlineData("job")]
     [InlineData("partitioned job")]
     [InlineData("migration")]

@@ -9,7 +9,7 @@ public sealed class JobTimingTests
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    [Fact]
+    [Fact, Suite(TestSuite.Slow)]
     public void A_periodic_job_does_not_drift_when_each_run_starts_slightly_late() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);

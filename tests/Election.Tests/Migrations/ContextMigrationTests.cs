@@ -9,6 +9,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AspireElection.Tests.Migrations;
 
 /// <summary><c>AddMigrations</c> without a function, on SQLite.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class ContextMigrationTests : IDisposable
 {
     private const string Migrating = "Acquiring an exclusive lock for migration";

@@ -13,6 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests web applications that use the quorum store with nothing but its package.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class MapElectionQuorumTests : IAsyncDisposable
 {
     private const string NoEndpointWarning = "This host has no /quorum endpoint";

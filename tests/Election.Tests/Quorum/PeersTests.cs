@@ -6,6 +6,7 @@ namespace AspireElection.Tests.Quorum;
 /// <summary>
 /// Tests restarts, voter promotion, loss of the majority and read-only clients with in-process peers.
 /// </summary>
+[Suite(TestSuite.Slow)]
 public sealed class PeersTests
 {
     private const string Election = "e";

@@ -1,6 +1,7 @@
 namespace AspireElection.Tests.Records;
 
 /// <summary>Counts the requests to a record store with the default settings and one job per election.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class RecordLoadTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using AspireElection.Tests.Diagnostics;
 namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests that an occurrence either runs or is recorded, through downtime, pauses and cancels.</summary>
-[Collection(ProcessWideListeners.Name)]
+[Collection(ProcessWideListeners.Name), Suite(TestSuite.Slow)]
 public sealed class AccountingTests
 {
     private static readonly string[] s_tenants = ["a", "b", "c", "d"];

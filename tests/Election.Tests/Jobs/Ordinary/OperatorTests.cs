@@ -4,7 +4,7 @@ using AspireElection.Tests.Hosting;
 namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests canceling a run and running one partition, from a replica that does not have the job.</summary>
-[Collection(ProcessWideListeners.Name)]
+[Collection(ProcessWideListeners.Name), Suite(TestSuite.Slow)]
 public sealed class OperatorTests
 {
     public static MatrixTheoryData<string, string> Runs =>

@@ -10,7 +10,7 @@ namespace AspireElection.Tests.Jobs.Ordinary;
 /// Takes imperfect work through rolling updates at random times. The checks know only what an operator sees: processed
 /// items, attempts, and health.
 /// </summary>
-[Collection(ProcessWideListeners.Name)]
+[Collection(ProcessWideListeners.Name), Suite(TestSuite.Slow)]
 public sealed class OrdinaryWorkTests
 {
     private const int Items = 100;

@@ -6,7 +6,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests retries of unfinished occurrences, from a replica that does not have the job.</summary>
-[Collection(ProcessWideListeners.Name)]
+[Collection(ProcessWideListeners.Name), Suite(TestSuite.Slow)]
 public sealed class RetryTests
 {
     [Fact]
