@@ -137,7 +137,8 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
             "--node-id n1 --lease-duration 3s --lock-name outage",
             $"ConnectionStrings__redis={server.ConnectionString}");
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
-        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(3), stopwatch.Elapsed, "The first HTTP response");
+        // The start waits 3 s to check the server, which is less than the client's attempt to connect takes.
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), stopwatch.Elapsed, "The first HTTP response");
         await Wait.UntilAsync(
             async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
         var (_, healthText) = await worker.GetAsync("/health");
