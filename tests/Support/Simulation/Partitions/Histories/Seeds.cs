@@ -22,11 +22,12 @@ internal static class Seeds
         Run(2, configure, scenario);
 
     /// <summary>
-    /// Runs a scenario with crashes on every store, and on PostgreSQL also with failover on disconnect. Only in some
-    /// seeds do the successors inherit the partitions before the planner knows of the crash.
+    /// Runs a scenario with crashes on every store, and on PostgreSQL also with failover on disconnect. Only in about
+    /// one seed of five do the successors inherit the partitions before the planner knows of the crash, and any change
+    /// of the library's timing selects other seeds.
     /// </summary>
     public static void RunWithCrashes(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) => Run(
-        9,
+        30,
         setup => configure(setup) with
         {
             FailsOverOnDisconnect = setup.Store == StoreKind.Session && setup.Seed % 2 == 0,
