@@ -6,7 +6,7 @@ namespace AspireElection;
 internal static class SideCandidateOptions
 {
     /// <summary>Returns the node's ID, durations and failover mode, without its priority or address.</summary>
-    public static ElectionOptions Of(Candidate node)
+    public static ElectionOptions Of(CandidateCore node)
     {
         var (times, failover) = (node.Context.Times, node.Loop.Failover.Mode);
         return new ElectionOptions

@@ -1,5 +1,4 @@
 using AspireElection.Jobs;
-using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -13,6 +12,9 @@ namespace AspireElection.Hosting;
 /// <summary>Creates the candidate of an election from a host's services.</summary>
 internal static class CandidateFactory
 {
+    /// <summary>How long disposing the host, which flushes its logs and telemetry, can delay an exit.</summary>
+    private static readonly TimeSpan MaxDisposalTime = TimeSpan.FromSeconds(5);
+
     public static ILogger CreateLogger(IServiceProvider services) =>
         NonThrowingLogger.Wrap(services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election"));
 
@@ -39,27 +41,36 @@ internal static class CandidateFactory
         var candidate = new Candidate(
             election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         var lifetime = services.GetService<IHostApplicationLifetime>();
-        lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobAttempt.OnHostStopping(), null);
         var shutdownTimeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-        candidate.Context.Host = new HostStop(lifetime, shutdownTimeout);
-        var controller = candidate.Work;
-        controller.Attach(
-            () =>
+        candidate.Context.Host = new NodeHost(lifetime, shutdownTimeout)
+        {
+            OnEarlyWork = () =>
             {
-                // Work can run before the host starts, for a caller that waits for a job or reads a cache.
-                cultures.Capture();
-                return WorkloadFactory.Create(services, candidate, controller, store, options);
+                DefaultDiagnostics.StartProviders(services);
+                services.GetService<AppHostClient>()?.Connect();
             },
-            new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)
-            {
-                OnEarlyWork = () =>
-                {
-                    DefaultDiagnostics.StartProviders(services);
-                    services.GetService<AppHostClient>()?.Connect();
-                },
-            });
+            ShutDownAsync = () => ShutDownAsync(services.GetRequiredService<IHost>(), candidate.Context),
+        };
+        var controller = candidate.Work;
+        controller.Attach(() =>
+        {
+            // Work can run before the host starts, for a caller that waits for a job or reads a cache.
+            cultures.Capture();
+            return WorkloadFactory.Create(services, candidate, controller, store, options);
+        });
+        lifetime?.ApplicationStopping.UnsafeRegister(_ => candidate.Lifetime.OnStopRequested(), null);
         services.GetRequiredService<WarmUp>().Register(options);
         services.GetRequiredService<ConfigurationWatcher>().Watch(candidate, controller);
         return candidate;
+    }
+
+    private static async Task ShutDownAsync(IHost host, ElectionContext election)
+    {
+        using var timeout = new CancellationTokenSource(election.Host.ShutdownLimit, election.Clock);
+        // The host logs what its services throw.
+        if (election.Host is { HasStarted: true, Stopping.IsCompleted: false })
+            await Task.WhenAny(host.StopAsync(timeout.Token));
+
+        await ((IAsyncDisposable)host).DisposeAsync().AsTask().CompletesWithinAsync(MaxDisposalTime, election.Clock);
     }
 }

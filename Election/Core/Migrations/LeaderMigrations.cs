@@ -8,7 +8,7 @@ namespace AspireElection.Migrations;
 /// Handles migrations on the leader: starts them if no caller has, resigns if they fail, and mirrors their success to
 /// the main ledger. A handover never waits for it.
 /// </summary>
-internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
+internal sealed class LeaderMigrations(CandidateCore node, Migrator migrator)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
@@ -68,7 +68,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     {
         using var recovered = new CancellationTokenSource();
         await Task.WhenAny(
-            node.Lifetime.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
+            node.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
             migrator.Migrated);
         await recovered.CancelAsync();
     }

@@ -22,17 +22,30 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
 
     public async Task<AttemptOutcome> RunAsync(MigrationElection election, CancellationToken stopping)
     {
-        await using var candidate = election.CreateCandidate();
-        candidate.AddWork(leadership => MigrateAsync(leadership, candidate.Context.Code));
-        await candidate.StartAsync(stopping);
+        stopping.ThrowIfCancellationRequested();
+        var candidate = election.CreateCandidate();
+        candidate.Loop.AddWork(leadership => MigrateAsync(leadership, candidate.Context.Code));
+        candidate.Lifetime.TryStart();
+        try
+        {
+            return await WaitForOutcomeAsync(candidate, stopping);
+        }
+        finally
+        {
+            await candidate.Lifetime.StopAsync();
+        }
+    }
+
+    private async Task<AttemptOutcome> WaitForOutcomeAsync(CandidateCore candidate, CancellationToken stopping)
+    {
         // The loop below logs, so a shutdown must not depend on it to cancel the steps.
-        using var whenStopping = stopping.UnsafeRegister(_ => candidate.StopAsync(CancellationToken.None), null);
+        using var whenStopping = stopping.UnsafeRegister(_ => candidate.Lifetime.StopAsync(), null);
         var polls = context.CreatePollBackoff();
         while (!await _outcome.Task.CompletesWithinAsync(polls.Next(), candidate.Context.Clock, stopping))
         {
             stopping.ThrowIfCancellationRequested();
             if (_isMigrating)
-                log.Report("this node is migrating", context.Node.Lifetime.IsAheadOfHost ? NoServicesYet : null);
+                log.Report("this node is migrating", context.Node.Context.Host.IsPending ? NoServicesYet : null);
 
             if (Volatile.Read(ref _isClaimed))
                 continue;

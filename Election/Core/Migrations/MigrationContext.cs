@@ -4,7 +4,7 @@ namespace AspireElection.Migrations;
 
 /// <summary>What the migrator, its watch and its attempts share.</summary>
 internal sealed record MigrationContext(
-    Candidate Node,
+    CandidateCore Node,
     WorkContext Work,
     WorkSlot Slot,
     MigrationJob Job,

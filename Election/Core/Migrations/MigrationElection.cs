@@ -7,7 +7,7 @@ namespace AspireElection.Migrations;
 /// <param name="name">The name of the migration election.</param>
 /// <param name="node">The candidate in the main election.</param>
 /// <param name="options">The options of the candidate in the main election.</param>
-internal sealed class MigrationElection(string name, Candidate node, ElectionOptions options)
+internal sealed class MigrationElection(string name, CandidateCore node, ElectionOptions options)
 {
     public string Name => name;
 
@@ -18,12 +18,12 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
     /// <summary>
     /// Creates a candidate for one migration attempt, without the application's callbacks, work or priority.
     /// </summary>
-    public Candidate CreateCandidate()
+    public CandidateCore CreateCandidate()
     {
         var context = node.Context;
         var migrationOptions = SideCandidateOptions.Of(node);
         (migrationOptions.InstanceId, migrationOptions.NodeTimeout) = (options.InstanceId, options.NodeTimeout);
-        var candidate = new Candidate(
+        var candidate = new CandidateCore(
             name,
             context.Store,
             migrationOptions,

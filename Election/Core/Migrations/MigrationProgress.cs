@@ -1,7 +1,7 @@
 namespace AspireElection.Migrations;
 
 /// <summary>The <see cref="MigrationState"/> of this process, and the only place in which it becomes ready.</summary>
-internal sealed class MigrationProgress(TypeReloader types)
+internal sealed class MigrationProgress(TypeReloader types, NodeLifetime lifetime)
 {
     private readonly TaskCompletionSource _migrated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _verified = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -38,6 +38,7 @@ internal sealed class MigrationProgress(TypeReloader types)
     public async Task AdvanceAsync(MigrationState state)
     {
         await types.ReloadAsync();
+        lifetime.OnMigrated();
         _migrated.TrySetResult();
         if (state == MigrationState.Verified)
             _verified.TrySetResult();

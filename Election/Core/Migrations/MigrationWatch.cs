@@ -19,7 +19,7 @@ internal sealed class MigrationWatch(MigrationContext context)
     private bool _hasSeenLeader;
     private long? _leadersTurnEndsAt;
 
-    private Candidate Node => context.Node;
+    private CandidateCore Node => context.Node;
 
     private TimeProvider Clock => Node.Context.Clock;
 
@@ -30,7 +30,7 @@ internal sealed class MigrationWatch(MigrationContext context)
         get
         {
             // A test may never choose a leader.
-            if (StoreCapabilities.Of(Node.Store).IsLedByTest)
+            if (StoreCapabilities.Of(Node.Context.Store).IsLedByTest)
                 return TimeSpan.Zero;
 
             // The first election of a cold start can be slow, and its winner will migrate.

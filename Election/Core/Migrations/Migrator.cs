@@ -21,7 +21,6 @@ internal sealed class Migrator
     private readonly MigrationProgress _progress;
     private readonly MigrationWatch _watch;
     private readonly MigrationCheck _check;
-    private readonly MigrationWaiters _waiters;
     private readonly MigrationRequests _requests = new();
     private readonly TaskCompletionSource _started = new();
     private readonly TaskCompletionSource _nodeStarted = new();
@@ -35,18 +34,17 @@ internal sealed class Migrator
     /// <param name="election">Provides the migration lease.</param>
     /// <param name="database">The store, if its database may be missing on a first start.</param>
     public Migrator(
-        Candidate node, WorkContext work, JobDefinition job, MigrationElection election, IDatabaseStore? database)
+        CandidateCore node, WorkContext work, JobDefinition job, MigrationElection election, IDatabaseStore? database)
     {
         _context = node.Context;
         _job = (MigrationJob)job.Job;
         _election = election;
         var types = new TypeReloader(_context, _job.Clients, _stopping.Token);
-        _progress = new MigrationProgress(types);
+        _progress = new MigrationProgress(types, node.Lifetime);
         var reader = new MigrationReader(_context, election.Name, _job, database, _progress);
         _shared = new(node, work with { Clock = _context.Clock }, new WorkSlot(job), _job, reader, _progress, types);
         _watch = new MigrationWatch(_shared);
         _check = new MigrationCheck(_shared);
-        _waiters = new MigrationWaiters(node.Loop, Migrated);
     }
 
     /// <summary>Called before the first read of the record.</summary>
@@ -126,7 +124,7 @@ internal sealed class Migrator
         if (State >= sufficient)
             return;
 
-        using var waiter = _waiters.Add();
+        using var waiter = _context.Lifetime.AwaitSchema();
         Start(MigrationState.Verified);
         await Verified.WaitAsync(cancellationToken);
     }
@@ -143,7 +141,7 @@ internal sealed class Migrator
     /// </summary>
     public async Task WaitForHostAsync(CancellationToken cancellationToken)
     {
-        using var waiter = _waiters.Add();
+        using var waiter = _context.Lifetime.AwaitSchema();
         if (_progress.HostReleased.IsCompleted)
         {
             // Reading the record now would compete with the rest of the host's start.
@@ -266,7 +264,8 @@ internal sealed class Migrator
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         // Each advance reloads the database's types. A waiting caller needs only the one that follows the check.
-        var reading = _waiters.IsEmpty ? Reader.ReadAsync(log, abandon.Token) : Reader.PeekAsync(log, abandon.Token);
+        var isAwaited = _context.Node.State.SchemaWaits > 0;
+        var reading = isAwaited ? Reader.PeekAsync(log, abandon.Token) : Reader.ReadAsync(log, abandon.Token);
         var isDone = await _check.IsDoneWithoutStoreAsync(reading, stopping);
         if (!isDone || _requests.Arrived.IsCompleted)
             return await reading;

@@ -11,7 +11,7 @@ namespace AspireElection.Partitions;
 /// <param name="definitions">The partitioned services and jobs.</param>
 /// <param name="leaderWork">The leader's work in this build, whose run-once jobs come first.</param>
 internal sealed class PartitionClient(
-    Candidate candidate,
+    CandidateCore candidate,
     WorkContext work,
     IReadOnlyList<PartitionDefinition> definitions,
     IReadOnlyList<WorkDefinition>? leaderWork = null)
@@ -55,7 +55,7 @@ internal sealed class PartitionClient(
     public void OnResigning(Leadership leadership) => _ = DetachedTask.Start(async () =>
     {
         var context = candidate.Context;
-        var stopping = candidate.Lifetime.Stopping;
+        var stopping = candidate.Stopping;
         try
         {
             await context.Threads.YieldAsync();
@@ -98,7 +98,7 @@ internal sealed class PartitionClient(
     }
 
     private static List<PartitionNode> CreateNodes(
-        Candidate candidate,
+        CandidateCore candidate,
         WorkContext work,
         IEnumerable<PartitionDefinition> definitions,
         IReadOnlyList<WorkDefinition> leaderWork)

@@ -6,7 +6,7 @@ namespace AspireElection.Partitions;
 
 /// <summary>What all parts of one partitioned service on one node share.</summary>
 internal sealed class PartitionService(
-    Candidate node,
+    CandidateCore node,
     WorkContext work,
     PartitionDefinition definition,
     LeaderGate gate,
@@ -20,8 +20,7 @@ internal sealed class PartitionService(
 
     public LeaderGate Gate { get; } = gate;
 
-    public WorkContext Work { get; } =
-        work with { Admission = new(work.Commands) { IsHeldBack = _ => gate.Wait is not null } };
+    public WorkContext Work { get; } = work with { IsHeldBack = _ => gate.Wait is not null };
 
     public bool IsPaused => Work.Commands.For(definition.Work).IsPaused;
 
@@ -55,7 +54,7 @@ internal sealed class PartitionService(
 
     /// <summary>Creates a candidate that has this node's identity, and neither heartbeats nor telemetry.</summary>
     /// <param name="key">The key of a partition, or null for the planning election.</param>
-    public Candidate CreateCandidate(string? key) => new(
+    public CandidateCore CreateCandidate(string? key) => new(
         key is null ? PlanElection : ElectionOf(key),
         Context.Store,
         _options,

@@ -11,7 +11,7 @@ namespace AspireElection.Testing;
 /// <param name="loseAsync">Makes a candidate lose its lease.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to free.")]
 internal sealed class TestPlans(
-    IElectionStore store, TimeProvider clock, Func<Candidate, CancellationToken, Task> loseAsync)
+    IElectionStore store, TimeProvider clock, Func<CandidateCore, CancellationToken, Task> loseAsync)
 {
     /// <summary>A test may block a run-once job on purpose, to check that it holds back other work.</summary>
     public static readonly TimeSpan MaxWaitForOnceJob = TimeSpan.FromSeconds(2);
@@ -90,7 +90,7 @@ internal sealed class TestPlans(
     {
         if (node.Local.Find(key) is not { } lease)
             return;
-        lease.Candidate.Loop.PrepareToStop();
+        lease.Candidate.Lifetime.Abstain();
         await loseAsync(lease.Candidate, cancellationToken);
         node.Refresh();
         await UntilAsync(() => lease.IsFinished, cancellationToken);

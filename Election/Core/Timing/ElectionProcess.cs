@@ -23,12 +23,17 @@ internal abstract class ElectionProcess
     /// </summary>
     public abstract IDisposable HandleSignal(PosixSignal signal, Func<PosixSignalContext, Task> handler);
 
-    /// <summary>Calls the handler before an unhandled exception crashes the process.</summary>
-    public abstract void HandleCrash(Action<Exception> handler);
+    /// <summary>
+    /// Sets the handler for which an unhandled exception waits before it crashes the process. It replaces the previous
+    /// one, so that a process that runs many hosts does not keep them all.
+    /// </summary>
+    public abstract void HandleCrash(Func<Exception, Task> handler);
 
 #pragma warning disable RS0030 // This is the only place that uses the ambient process; everything else receives it.
     private sealed class CurrentProcess : ElectionProcess
     {
+        private Func<Exception, Task>? _onCrash;
+
         public override int ExitCode
         {
             get => Environment.ExitCode;
@@ -40,8 +45,14 @@ internal abstract class ElectionProcess
         public override IDisposable HandleSignal(PosixSignal signal, Func<PosixSignalContext, Task> handler) =>
             PosixSignalRegistration.Create(signal, context => handler(context).GetAwaiter().GetResult());
 
-        public override void HandleCrash(Action<Exception> handler) =>
-            AppDomain.CurrentDomain.UnhandledException += (_, crash) => handler((Exception)crash.ExceptionObject);
+        public override void HandleCrash(Func<Exception, Task> handler)
+        {
+            if (Interlocked.Exchange(ref _onCrash, handler) is null)
+                AppDomain.CurrentDomain.UnhandledException += OnCrash;
+        }
+
+        private void OnCrash(object sender, UnhandledExceptionEventArgs crash) =>
+            _onCrash!((Exception)crash.ExceptionObject).GetAwaiter().GetResult();
     }
 #pragma warning restore RS0030
 }

@@ -14,7 +14,7 @@ namespace AspireElection.FaultNodes;
 /// endpoints that starve the thread pool. The first argument can select another mode: <c>crowd</c> hosts many
 /// candidates, <c>leaders</c> leads many elections, <c>shop</c> runs a typical user application, <c>busy</c> one
 /// whose work blocks the pool, <c>idle</c> one that prints its exceptions, <c>account</c> its telemetry, and
-/// <c>migrate</c> the outcome of its SQL files.
+/// <c>migrate</c> the outcome of its SQL files. <c>wait</c> waits for a migration until it is stopped.
 /// </summary>
 internal static class Program
 {
@@ -35,6 +35,8 @@ internal static class Program
             return await AccountCommand.RunAsync(accountStore);
         if (arguments is [MigrateCommand.CommandName, var migrateStore, var connectionString])
             return await MigrateCommand.RunAsync(migrateStore, connectionString);
+        if (arguments is [WaitCommand.CommandName, var main, var folder])
+            return await WaitCommand.RunAsync(main, folder);
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         var lines = new LineWriter(Console.OpenStandardOutput());

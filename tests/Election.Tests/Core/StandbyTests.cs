@@ -53,7 +53,7 @@ public sealed class StandbyTests
         var (leader, _) = await nodes.LeaderAsync("a");
         var leadership = leader.Leadership!;
         var (standby, _) = await nodes.StartAsync("b", options => (options.Standby, options.Priority) = (true, 10));
-        using var request = standby.Loop.RequestHandover();
+        using var request = standby.Lifetime.RequestHandover();
         await world.DelayAsync(Minute);
         Assert.True(leadership.IsTrusted);
 

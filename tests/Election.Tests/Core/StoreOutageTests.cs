@@ -16,7 +16,7 @@ public sealed class StoreOutageTests
             await world.DelayAsync(TimeSpan.FromSeconds(30));
             Assert.False(candidate.IsLeader);
             Assert.Equal(interceptor.Failure.Message, candidate.StoreError);
-            Assert.InRange(candidate.StoreOutage, TimeSpan.FromSeconds(29), TimeSpan.FromSeconds(31));
+            Assert.InRange(candidate.Core.StoreOutage, TimeSpan.FromSeconds(29), TimeSpan.FromSeconds(31));
             interceptor.Failure = null;
             await world.UntilAsync(() => candidate.IsLeader, Nodes.LeaseDuration * 2, "the node leads");
             Assert.Null(candidate.StoreError);
@@ -35,7 +35,7 @@ public sealed class StoreOutageTests
             await candidate.StartAsync();
             await world.DelayAsync(Nodes.LeaseDuration * 3);
             Assert.Equal("node-1", candidate.Leader?.NodeId);
-            Assert.InRange(candidate.StoreOutage, Nodes.LeaseDuration * 2, Nodes.LeaseDuration * 3);
+            Assert.InRange(candidate.Core.StoreOutage, Nodes.LeaseDuration * 2, Nodes.LeaseDuration * 3);
             interceptor.HeartbeatResult = usesCachedMembers ? _ => new CachedMembers([]) : null;
             await world.UntilAsync(
                 () => candidate.StoreError is null, Nodes.LeaseDuration, "the store is available again");
@@ -49,12 +49,12 @@ public sealed class StoreOutageTests
         Assert.NotNull(roundTrip);
         interceptor.HeartbeatResult = _ => new CachedMembers(candidate.Members);
         await world.DelayAsync(Nodes.LeaseDuration * 3);
-        Assert.InRange(candidate.StoreOutage, Nodes.LeaseDuration * 3, Nodes.LeaseDuration * 4);
+        Assert.InRange(candidate.Core.StoreOutage, Nodes.LeaseDuration * 3, Nodes.LeaseDuration * 4);
         Assert.Equal(2, candidate.Members.Count);
         Assert.Equal(roundTrip, candidate.Snapshot().StoreRoundTrip);
         interceptor.HeartbeatResult = null;
         await world.DelayAsync(Nodes.LeaseDuration * 1.5);
-        Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
+        Assert.Equal(TimeSpan.Zero, candidate.Core.StoreOutage);
     });
 
     [Theory]
@@ -69,10 +69,10 @@ public sealed class StoreOutageTests
 
             await world.UntilAsync(() => candidate.StoreError == "Down.", Nodes.LeaseDuration * 2, "a request fails");
 
-            Assert.NotEqual(TimeSpan.Zero, candidate.StoreOutage);
-            Assert.Equal(isTimeout, candidate.StoreOutage > Nodes.LeaseDuration / 2);
+            Assert.NotEqual(TimeSpan.Zero, candidate.Core.StoreOutage);
+            Assert.Equal(isTimeout, candidate.Core.StoreOutage > Nodes.LeaseDuration / 2);
             await world.DelayAsync(Nodes.LeaseDuration);
-            Assert.True(candidate.StoreOutage >= Nodes.LeaseDuration);
+            Assert.True(candidate.Core.StoreOutage >= Nodes.LeaseDuration);
         });
 
     [Fact]
@@ -80,16 +80,16 @@ public sealed class StoreOutageTests
         SimulatedWorld.Run(async world =>
         {
             var (candidate, interceptor) = await StartFollowerWithoutWatchAsync(world);
-            Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
+            Assert.Equal(TimeSpan.Zero, candidate.Core.StoreOutage);
             interceptor.HeartbeatsHang = true;
             await world.DelayAsync(Nodes.LeaseDuration * 1.5);
-            Assert.True(candidate.StoreOutage >= Nodes.LeaseDuration, $"{candidate.StoreOutage}");
+            Assert.True(candidate.Core.StoreOutage >= Nodes.LeaseDuration, $"{candidate.Core.StoreOutage}");
             Assert.NotNull(candidate.StoreError);
             interceptor.HeartbeatsHang = false;
             await world.DelayAsync(Nodes.LeaseDuration * 2);
-            Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
+            Assert.Equal(TimeSpan.Zero, candidate.Core.StoreOutage);
             await candidate.StopAsync();
-            Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
+            Assert.Equal(TimeSpan.Zero, candidate.Core.StoreOutage);
         });
 
     /// <summary>

@@ -69,7 +69,7 @@ public sealed class DefaultDiagnosticsTests : SimulatedHostTests
                 options.LeaseDuration = Replica.DefaultLeaseDuration;
                 options.DisableHealthChecks = registration == "disabled";
             }).StartAsync();
-        await Poll.UntilAsync(() => replica.Node.StoreOutage > replica.Node.LeaseDuration, "the outage is long");
+        await Poll.UntilAsync(() => replica.Node.Core.StoreOutage > replica.Node.LeaseDuration, "the outage is long");
 
         var report = await replica.Host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
 

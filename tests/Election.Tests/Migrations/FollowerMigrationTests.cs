@@ -71,7 +71,7 @@ public sealed class FollowerMigrationTests : SimulatedHostTests
     public void A_follower_does_not_migrate_during_a_slow_first_election() => Run(async () =>
     {
         await using var follower = CreateWithPartitions("follower");
-        using var slowCampaign = follower.Node.Loop.SuspendCampaign();
+        using var slowCampaign = follower.Node.Lifetime.Abstain();
         await follower.StartAsync();
         await World.DelayAsync(TimeSpan.FromSeconds(10));
 

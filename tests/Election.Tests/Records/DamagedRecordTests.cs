@@ -70,7 +70,7 @@ public sealed class DamagedRecordTests
             var candidates = logs.Select((log, i) => world.Simulation.CreateCandidate(
                 RecordWorld.Election, world.Start($"n{i}").Store, new() { NodeId = $"n{i}" }, log, world.Random))
                 .ToList();
-            using var observing = candidates[2].Loop.SuspendCampaign();
+            using var observing = candidates[2].Lifetime.Abstain();
             foreach (var candidate in candidates)
                 await candidate.StartAsync();
             await world.DelayAsync(15);

@@ -17,10 +17,6 @@ public sealed class LayerTests
 
     private static readonly string[] s_exceptions =
     [
-        // The facade offers the job and partition commands, and forwards them.
-        "Candidate.cs uses Partitions", "Candidate.cs uses Jobs/Model", "Candidate.cs uses Coordination",
-        // Its interface returns JobState and PartitionMap.
-        "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses Jobs/Model",
         // JobState.ReadAllAsync includes the migrations.
         "JobState.cs uses Coordination",
     ];

@@ -34,7 +34,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
             await UntilElapsedAsync(TimeSpan.FromSeconds(1));
             // The follower's heartbeats are served from a cache, so only its advisory lock waits show that the server
             // is responding.
-            Assert.Equal(TimeSpan.Zero, follower.StoreOutage);
+            Assert.Equal(TimeSpan.Zero, follower.Core.StoreOutage);
         }
 
         var roundTrips = proxy.RoundTrips - trips;

@@ -5,6 +5,7 @@ namespace AspireElection.Tests;
 /// <summary>Sends Linux signals, including SIGSTOP, for which .NET has no name.</summary>
 internal static class Signal
 {
+    public const int Interrupt = 2;
     public const int Kill = 9;
     public const int Terminate = 15;
     public const int Continue = 18;

@@ -17,7 +17,6 @@ internal sealed class Campaign
     private readonly CampaignRecovery _recovery;
     private Candidacy? _candidacy;
     private CancellationTokenSource? _attempt;
-    private int _suspensions;
     private long _startedAt;
 
     public Campaign(ElectionContext context, LeaseObserver observer, FailoverPolicy failover)
@@ -33,7 +32,7 @@ internal sealed class Campaign
     public long StartedAt => Volatile.Read(ref _startedAt);
 
     /// <summary>Whether the node refrains from acquiring the lease.</summary>
-    public bool IsSuspended => Volatile.Read(ref _suspensions) > 0 || _context.Node.IsStandby;
+    public bool IsSuspended => !_context.Node.Conduct.Campaigns;
 
     public bool IsStopped => _pause.IsStopped;
 
@@ -100,13 +99,6 @@ internal sealed class Campaign
         ForgetFailureIfIdle();
         if (Volatile.Read(ref _attempt) is { } attempt)
             _context.Threads.Cancel(attempt);
-    }
-
-    /// <summary>Adds or removes a reason not to campaign.</summary>
-    public void ChangeSuspensions(int change)
-    {
-        Interlocked.Add(ref _suspensions, change);
-        Restart();
     }
 
     /// <summary>Passes an observed state of the lease to the current attempt to acquire it.</summary>
@@ -199,7 +191,7 @@ internal sealed class Campaign
         var times = _context.Times;
         node.IsTermInDoubt = false;
         var candidacy = new Candidacy(
-            _context.Election, node.Id, times.LeaseDuration, node.AdvertisedPriority, node.Address, _failover)
+            _context.Election, node.Id, times.LeaseDuration, node.Conduct.Priority, node.Address, _failover)
         {
             RetryPeriod = times.RetryPeriod,
             RenewPeriod = times.RenewPeriod,

@@ -61,20 +61,17 @@ internal sealed class ElectionContext
     public RunningCode? CodeIfAny => Volatile.Read(ref _code);
 
     /// <summary>Must be set before the candidate starts. One without a host needs it only when it stops.</summary>
-    public HostStop Host
+    public NodeHost Host
     {
-        get => LazyInitializer.EnsureInitialized(ref field, static () => new HostStop());
+        get => LazyInitializer.EnsureInitialized(ref field, static () => new NodeHost());
         set;
     }
 
-    /// <summary>Set by the candidate's constructor.</summary>
-    public CandidateLoop Loop { private get; set; } = null!;
-
-    /// <summary>Created on first use, because an election needs it only when a term or a service ends.</summary>
-    public ProcessExit Exit => LazyInitializer.EnsureInitialized(ref field, () => new ProcessExit(this, Loop));
+    public required NodeLifetime Lifetime { get; init; }
 
     /// <summary>How long canceled code may keep running before it counts as hung.</summary>
-    public TimeSpan HangLimit => Host.GetHangLimit(Times.DrainLimit);
+    public TimeSpan HangLimit =>
+        Host.ShutdownLimit > Times.DrainLimit ? Host.ShutdownLimit : Times.DrainLimit + NodeHost.Reserve;
 
     /// <summary>
     /// Keeps this candidate's leases while the node's work fills the thread pool. Null if the candidate runs no jobs or

@@ -1,19 +1,11 @@
 namespace AspireElection;
 
-/// <summary>This node's identity, and the leadership that it holds. All parts of a candidate share it.</summary>
+/// <summary>This node's identity, its state and its leadership. All parts of a candidate share it.</summary>
 internal sealed class LocalNode(CandidateId id, ElectionOptions options, CandidatePurpose purpose)
 {
-    /// <summary>Moves a priority below all usual ones, and keeps the order among the nodes that add it.</summary>
-    private const int LastPlaceOffset = -1_000_000_000;
-
     private readonly Func<string?> _address = options.Address;
     private LeaderLoop? _leaderLoop;
-    private int _priority = options.Priority;
-    private int _handoverRequests;
-    private bool _isStandby = options.Standby;
-    private bool _campaignsLast;
-    private bool _isStartOverdue;
-    private volatile bool _hasRequestedHandover;
+    private NodeState _state = new(options.Priority, options.Observer, options.Standby);
     private volatile bool _isTermInDoubt;
 
     public CandidateId Id => id;
@@ -22,56 +14,19 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
 
     public bool SendsHeartbeats => purpose != CandidatePurpose.Partition;
 
-    public bool IsObserver { get; } = options.Observer;
+    public bool IsObserver => State.IsObserver;
 
     /// <inheritdoc cref="ElectionOptions.FailoverOnDisconnect"/>
     public bool FailsOverOnDisconnect { get; } = options.FailoverOnDisconnect == true;
 
-    public bool IsStandby => Volatile.Read(ref _isStandby);
+    public bool IsStandby => State.IsStandby;
 
     /// <summary>Whether this node refrains from leading and migrating, as an observer or a standby node.</summary>
     public bool IsPassive => IsObserver || IsStandby;
 
-    public int Priority => Volatile.Read(ref _priority);
+    public NodeState State => Volatile.Read(ref _state);
 
-    /// <summary>
-    /// The priority that other nodes see. A leader yields to a higher priority, so a request for a handover is
-    /// advertised as the highest, and standby as the lowest.
-    /// </summary>
-    public int AdvertisedPriority
-    {
-        get
-        {
-            if (IsStandby)
-                return Member.StandbyPriority;
-
-            if (Volatile.Read(ref _handoverRequests) > 0)
-                return int.MaxValue;
-
-            return CampaignsLast ? Math.Max(Priority, LastPlaceOffset) + LastPlaceOffset : Priority;
-        }
-    }
-
-    /// <summary>
-    /// Whether this node would run only part of its work, and so lets others lead. A leader is preempted for that only
-    /// if the start of its host is overdue.
-    /// </summary>
-    public bool CampaignsLast
-    {
-        get
-        {
-            if (Volatile.Read(ref _handoverRequests) != 0)
-                return false;
-
-            if (Volatile.Read(ref _isStartOverdue))
-                return true;
-
-            return Volatile.Read(ref _campaignsLast) && Leadership is null;
-        }
-    }
-
-    /// <summary>Whether this node has ever needed a job that the leader's build lacked.</summary>
-    public bool HasRequestedHandover => _hasRequestedHandover;
+    public NodeConduct Conduct => NodeRules.Decide(State, leads: Leadership is not null);
 
     /// <summary>Calls the application's address function, which may throw.</summary>
     public string? Address => _address();
@@ -85,26 +40,8 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
     /// <summary>Whether <see cref="Doubt"/> was called since the current campaign started.</summary>
     public bool IsTermInDoubt { get => _isTermInDoubt; set => _isTermInDoubt = value; }
 
-    /// <summary>Sets the priority, and returns whether it changed.</summary>
-    public bool TrySetPriority(int priority) => Interlocked.Exchange(ref _priority, priority) != priority;
-
-    /// <summary>Enters or leaves standby with a full memory barrier, and returns whether that is a change.</summary>
-    public bool TrySetStandby(bool isStandby) => Interlocked.Exchange(ref _isStandby, isStandby) != isStandby;
-
-    /// <summary>Whether a member advertises the priority of a node that <see cref="CampaignsLast"/>.</summary>
-    public static bool IsInLastPlace(Member member) => member.Priority < LastPlaceOffset / 2;
-
-    /// <summary>Returns whether that is a change.</summary>
-    public bool TrySetCampaignsLast(bool isLast) => Interlocked.Exchange(ref _campaignsLast, isLast) != isLast;
-
-    /// <summary>Records whether the start of the host is overdue, and returns whether that is a change.</summary>
-    public bool TrySetStartOverdue(bool isOverdue) => Interlocked.Exchange(ref _isStartOverdue, isOverdue) != isOverdue;
-
-    public void CountHandoverRequests(int change)
-    {
-        _hasRequestedHandover = true;
-        Interlocked.Add(ref _handoverRequests, change);
-    }
+    /// <summary>Publishes the state, with a full memory barrier.</summary>
+    public void SetState(NodeState state) => Interlocked.Exchange(ref _state, state);
 
     /// <summary>Publishes or clears the current term, with a full memory barrier.</summary>
     public void SetLeaderLoop(LeaderLoop? leaderLoop) => Interlocked.Exchange(ref _leaderLoop, leaderLoop);

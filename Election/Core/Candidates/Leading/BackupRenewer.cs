@@ -160,7 +160,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
             Volatile.Write(ref _limitReachedAt, Clock.GetTimestamp());
 
         // The host's shutdown waits for the pool, which stays full until the work is canceled.
-        if (main.Host.IsRequested)
+        if (main.Host.IsStopRequested)
             late.ForEach(term => term.Resign(LossReason.Stopped));
 
         return late;

@@ -90,7 +90,7 @@ internal sealed class LeaderTasks(ElectionContext context, Leadership leadership
         var loops = Running.Where(call => call.Kind == CodeKind.Loop).ToList();
         var limit = context.Clock.Until(AfterStop(context.HangLimit)).ForTimer();
         if (!await Task.WhenAll(loops.Select(call => call.Ended)).CompletesWithinAsync(limit, context.Clock))
-            context.Exit.BeginForHung(loops.Where(call => !call.Ended.IsCompleted));
+            context.Lifetime.ExitForHung(loops.Where(call => !call.Ended.IsCompleted));
     }
 
     private long AfterStop(TimeSpan duration) => _drainStartedAt!.Value + duration.ToTicksOf(context.Clock);

@@ -28,6 +28,9 @@ internal sealed class LeaseRenewer(
     /// <summary>Whether no renewal that was sent after the last <see cref="Doubt"/> has been confirmed.</summary>
     public bool HasUnresolvedDoubt => Volatile.Read(ref _doubtedAt) > ConfirmedAt;
 
+    /// <summary>Whether the store has reported that the term no longer holds the lease.</summary>
+    public bool IsLost { get; private set; }
+
     private ElectionDurations Times => context.Times;
 
     private TimeProvider Clock => context.Clock;
@@ -46,7 +49,7 @@ internal sealed class LeaseRenewer(
     public async Task RenewIfDueAsync(bool isDue)
     {
         var isNeeded = isDue || _isInDoubt || Clock.GetTimestamp() >= DueAt;
-        if (!isNeeded || !leadership.IsTrusted)
+        if (!isNeeded || !(leadership.IsTrusted || leadership.EndsWithProcess))
             return;
 
         _isInDoubt = false;
@@ -59,8 +62,9 @@ internal sealed class LeaseRenewer(
             // The timeout applies even if the store ignores its cancellation token, so that the renewal can be retried.
             var result = await context.Store.RenewAsync(leadership.Term, Times.LeaseDuration, limit.Token)
                 .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
+            IsLost = result == RenewAnswer.Lost;
             ApplyRenewal(sentAt, result);
-            MeasureRenewal(span, sentAt, error: null, isLost: result == RenewAnswer.Lost);
+            MeasureRenewal(span, sentAt, error: null, IsLost);
             ReportResponse();
         }
         catch (Exception thrown)

@@ -14,7 +14,6 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     private readonly ElectionEventPublisher _events;
     private readonly Campaign _campaign;
     private List<Func<Leadership, Task>>? _addedWork;
-    private volatile bool _isStopping;
     private long _mayPassOnAt = long.MinValue;
     private bool _allWereOnStandby;
 
@@ -42,7 +41,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     public bool IsRunning => IsStarted && !_campaign.IsStopped;
 
     /// <summary>Whether this node will campaign again. Unlike <see cref="IsRunning"/>, false while it drains.</summary>
-    public bool IsContending => !Node.IsObserver && !_isStopping;
+    public bool IsContending => !Node.IsObserver && Node.State.Phase < NodePhase.Draining;
 
     public bool HasOtherCandidate =>
         Heartbeat.Recent.Any(m => m.Id != Node.Id && m.Role is not (Role.Observer or Role.Stopped));
@@ -65,7 +64,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         if (!IsRunning)
             return Role.Stopped;
 
-        if (Node.IsObserver || _campaign.IsSuspended)
+        if (Node.IsPassive || (IsContending && _campaign.IsSuspended))
             return Role.Observer;
 
         if (otherLeader is null || _events.MissesHeartbeatsOf(otherLeader))
@@ -91,7 +90,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         if (Node.IsStandby)
             ControlLog.EnteredStandby(_context.Logger, _context.Election);
 
-        while (!_isStopping && !_campaign.IsStopped)
+        while (IsContending)
         {
             try
             {
@@ -109,7 +108,8 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
                 if (term is null)
                     continue;
 
-                await term.RunAsync(work);
+                await term.LeadAsync(work);
+                await term.FinishAsync();
                 await FinishTermAsync(term.Leadership);
             }
             catch (Exception exception)
@@ -124,9 +124,6 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     /// <summary>Ends the current term, and returns whether it ended for this reason.</summary>
     public Task<bool> ResignAsync(LossReason reason) => ResignAsync(Node.LeaderLoop, reason);
 
-    /// <summary>Prevents a new campaign, in which a lone node would acquire the lease that it releases.</summary>
-    public void PrepareToStop() => _isStopping = true;
-
     /// <summary>Drains and releases the current term, and ends the campaign.</summary>
     public async Task StopAsync()
     {
@@ -137,57 +134,28 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         await ResignAsync(LossReason.Stopped);
     }
 
-    public void SetPriority(int priority)
+    /// <summary>Acts on a change of the node's conduct.</summary>
+    public void Follow(NodeConduct before, NodeConduct after)
     {
-        if (Node.TrySetPriority(priority))
-            AdvertisePriority();
-    }
-
-    /// <inheritdoc cref="LocalNode.CampaignsLast"/>
-    public void SetCampaignsLast(bool isLast)
-    {
-        if (Node.TrySetCampaignsLast(isLast) && IsStarted)
-            AdvertisePriority();
-    }
-
-    /// <summary>Sends this node's current priority to the queue and the member list.</summary>
-    public void AdvertisePriority()
-    {
-        _campaign.Restart();
-        Heartbeat.Refresh();
-    }
-
-    /// <summary>Enters or leaves standby. A node that enters standby hands its current term over.</summary>
-    /// <param name="isStandby">Whether the node is to be on standby.</param>
-    /// <param name="onChanged">Hands over the node's other leases, before the change is logged.</param>
-    public void SetStandby(bool isStandby, Action onChanged)
-    {
-        if (!Node.TrySetStandby(isStandby))
-            return;
-
-        AdvertisePriority();
-        if (isStandby)
-            Node.LeaderLoop?.Resign(LossReason.Resigned);
-
-        onChanged();
-        if (IsRunning)
-            LogStandby(isStandby);
-    }
-
-    /// <summary>Asks the leader to hand over to this node, until the result is disposed.</summary>
-    public IDisposable RequestHandover() => Counted(change =>
-    {
-        Node.CountHandoverRequests(change);
-        AdvertisePriority();
-    });
-
-    /// <summary>Makes this node an observer until the result is disposed. A current term continues.</summary>
-    public IDisposable SuspendCampaign() => Counted(change =>
-    {
-        _campaign.ChangeSuspensions(change);
-        if (IsStarted)
+        var affectsOthers = before.Campaigns != after.Campaigns || before.Priority != after.Priority;
+        // A node that stops leaves the queue and the member list instead.
+        if (affectsOthers && after.ResignsBecause != LossReason.Stopped)
+        {
+            _campaign.Restart();
             Heartbeat.Refresh();
-    });
+        }
+
+        if (after.ResignsBecause is { } reason && before.ResignsBecause is null)
+            _ = ResignAsync(reason);
+    }
+
+    public void LogStandby(bool isStandby)
+    {
+        if (isStandby)
+            ControlLog.EnteredStandby(_context.Logger, _context.Election);
+        else
+            ControlLog.LeftStandby(_context.Logger, _context.Election);
+    }
 
     Task ILeadershipOwner.ResignAsync(Leadership leadership) => ResignAsync(LoopOf(leadership), LossReason.Resigned);
 
@@ -248,12 +216,12 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     }
 
     Member IHeartbeatSource.Describe() =>
-        new(_context.Election, Node.Id, Role, Node.AdvertisedPriority, Node.Address, Observer.HighestTerm);
+        new(_context.Election, Node.Id, Role, Node.Conduct.Priority, Node.Address, Observer.HighestTerm);
 
     void IHeartbeatSource.OnMembersUpdated()
     {
         var term = Node.LeaderLoop;
-        if (term is not null && Yielding.HasPreferredCandidate(term, Node.AdvertisedPriority))
+        if (term is not null && Yielding.HasPreferredCandidate(term, Node.Conduct.Priority))
             Preempt(term);
 
         var allOnStandby = Node.IsStandby && Heartbeat.Recent.All(member => member.Role == Role.Observer);
@@ -266,8 +234,8 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     private void Preempt(LeaderLoop term)
     {
         var wasLeading = term.Leadership.IsTrusted && !term.IsResigning;
-        // A leader campaigns last only if the start of its host is overdue.
-        var isForOverdueStart = wasLeading && Node.CampaignsLast;
+        // A leader ranks last only if the start of its host is overdue.
+        var isForOverdueStart = wasLeading && Node.Conduct.RanksLast;
         term.Resign(LossReason.Preempted);
         if (isForOverdueStart)
             ElectionLog.Yielding(_context.Logger, _context.Labels.Own, _context.Election, "its host has not started");
@@ -290,7 +258,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat);
         // This calls the application's address function, which must not run while a term is current but unwatched.
         var self = Node.AsLeader(leadership);
-        var mayLead = !_campaign.IsStopped && !Node.IsStandby && leadership.IsTrusted;
+        var mayLead = Node.Conduct.ResignsBecause is null && leadership.IsTrusted;
         if (!mayLead || TryPassOn())
         {
             // Release the lease without running callbacks or work.
@@ -298,13 +266,11 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             return null;
         }
 
-        // StopAsync and SetStandby set their flag and then read the current term, and this method does the reverse.
+        // The node's lifetime publishes its state and then reads the current term, and this method does the reverse.
         // With a memory barrier on both sides, at least one sees the other's write.
         Node.SetLeaderLoop(term);
-        if (_campaign.IsStopped)
-            term.Resign(LossReason.Stopped);
-        else if (Node.IsStandby)
-            term.Resign(LossReason.Resigned);
+        if (Node.Conduct.ResignsBecause is { } reason)
+            term.Resign(reason);
 
         // The store connection may have closed while the lease grant was in flight, when there was no term to notify
         // yet.
@@ -354,7 +320,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     private async Task<bool> ResignAsync(LeaderLoop? term, LossReason reason)
     {
         using var detached = CallerContext.Leave();
-        if (term is null)
+        if (term is null || term.Completion.IsCompleted)
             return false;
 
         var ownWork = RunningCode.Caller?.Context == _context ? RunningCode.Caller : null;
@@ -383,32 +349,17 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             _context.Health.ReportStarvedTerm();
     }
 
-    private void LogStandby(bool isStandby)
-    {
-        if (isStandby)
-            ControlLog.EnteredStandby(_context.Logger, _context.Election);
-        else
-            ControlLog.LeftStandby(_context.Logger, _context.Election);
-    }
-
     /// <summary>
     /// Whether to release a new lease to a started node, for a store whose queue ignores priorities. That node may have
     /// died, so the next lease is kept.
     /// </summary>
     private bool TryPassOn()
     {
-        if (!Node.CampaignsLast || Clock.GetTimestamp() < _mayPassOnAt)
+        if (!Node.Conduct.RanksLast || Clock.GetTimestamp() < _mayPassOnAt)
             return false;
 
         _mayPassOnAt = Clock.After(Times.LeaseDuration * 2);
-        return Heartbeat.Recent.Where(member => member.Id != Node.Id && !LocalNode.IsInLastPlace(member))
+        return Heartbeat.Recent.Where(member => member.Id != Node.Id && !NodeRules.IsInLastPlace(member))
             .Any(member => member.Role is Role.Follower or Role.Candidate);
-    }
-
-    /// <summary>Counts up now, and down when the result is disposed.</summary>
-    private static Undo Counted(Action<int> count)
-    {
-        count(1);
-        return new Undo(() => count(-1));
     }
 }

@@ -14,8 +14,8 @@ internal interface ICandidateWorkload
     /// <summary>Wraps application work, so that it waits for whatever must finish first in a term.</summary>
     Func<Leadership, Task> Gate(Func<Leadership, Task> work);
 
-    /// <summary>Allows all work to run, even if the candidate was started early for a single job.</summary>
-    void AdmitAll();
+    /// <summary>Called when more work may start, which for the first time precedes <see cref="OnStarted"/>.</summary>
+    void OnAdmitted();
 
     /// <summary>Called once, after the candidate's loops have started.</summary>
     void OnStarted();

@@ -43,7 +43,7 @@ internal static class ElectionGauges
             "Number of members in the election. " + SameOnEveryReplica);
         meter.CreateResettingGauge(
             "election.standby",
-            () => Observe(t => t.Candidate.Standby ? 1L : 0L, standby => standby.Sum()),
+            () => Observe(t => t.Candidate.Context.Node.IsStandby ? 1L : 0L, standby => standby.Sum()),
             null,
             "1 if this node is on standby, otherwise 0");
         meter.CreateResettingGauge(

@@ -52,7 +52,7 @@ internal sealed class JobMonitor(
     /// </summary>
     public Task RefreshAsync()
     {
-        if (Slots.Count == 0 || candidate.Lifetime.Stopping.IsCancellationRequested)
+        if (Slots.Count == 0 || candidate.Core.Stopping.IsCancellationRequested)
             return Task.CompletedTask;
 
         var clock = context.Main.Clock;

@@ -154,9 +154,9 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         _ when slot.IsBusy => "a run of an earlier term has not ended, and may be waiting for the network",
         { Leader.RunningFirst: { } first } => $"the Once job '{first.Definition.Name}' is running. If nothing " +
             $"depends on that job, add {nameof(JobSchedule.InBackground)}() to its schedule",
-        _ when context.Admission.IsHeldBack(slot.Definition.Name) =>
+        _ when context.IsHeldBack(slot.Definition.Name) =>
             "nodes of another build still run partitions of that name. Finish the rollout",
-        _ when !context.Admission.Current(slot.Definition.Name) => "the host has not started",
+        _ when !context.Admission(slot.Definition.Name) => "the host has not started",
         _ => null,
     };
 

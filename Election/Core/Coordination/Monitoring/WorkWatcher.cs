@@ -31,7 +31,7 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
 
     public async Task RunAsync()
     {
-        var stopping = node.Lifetime.Stopping;
+        var stopping = node.Core.Stopping;
         for (var check = 1L; ; check++)
         {
             await Context.Clock.PauseAsync(Interval, stopping);

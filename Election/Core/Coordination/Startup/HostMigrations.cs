@@ -40,19 +40,20 @@ internal static class HostMigrations
         if (workload.Migrator is not { State: not MigrationState.Verified } migrator)
             return Task.CompletedTask;
 
-        return candidate.Work.SuperviseAsync(migrator.Slot.Definition, MigrateAsync, cancellationToken);
+        return new WaitLimit(candidate, migrator.Slot.Definition).RunAsync(MigrateAsync, cancellationToken);
 
         async Task MigrateAsync(CancellationToken token)
         {
+            using var early = candidate.Lifetime.BeginEarlyWait();
             var clock = candidate.Context.Clock;
             // A test may reset its database once the host has started, so no check may continue in the background.
             var check = store.IsLedByTest ? Task.CompletedTask : migrator.CheckForHostAsync(login);
             await Task.WhenAll(startChecks, check.CompletesWithinAsync(HeadStart, clock, token));
             token.ThrowIfCancellationRequested();
             var migrated = migrator.WaitForHostAsync(token);
-            // The member list shows the replica meanwhile. It could not work as the leader before its host has started.
+            // The member list shows the replica meanwhile.
             if (!await migrated.CompletesWithinAsync(HeadStart, clock, token))
-                candidate.Lifetime.TryStartSuspended(workload.Context!.Admission.Restrict);
+                candidate.Lifetime.StartMigrating();
 
             await migrated;
         }

@@ -42,23 +42,24 @@ internal sealed class JobDemand(Candidate node, string job)
     /// <summary>Runs a wait, during which the node campaigns for the job even if its host has not started.</summary>
     public async Task CampaignDuringAsync(Func<Task> wait)
     {
-        var startup = node.Work.Startup!;
-        var canElect = !startup.IsPending || !StoreCapabilities.Of(node.Store).NeedsListener;
+        var isEarly = Context.Host.IsPending;
+        var canElect = !isEarly || !StoreCapabilities.Of(node.Store).NeedsListener;
         if (!canElect || Workload.Find(job) is not { } work)
         {
             await wait();
             return;
         }
 
-        using var ended = new CancellationTokenSource();
-        using var whenEnded = new Undo(ended.Cancel);
-        await startup.SuperviseAsync(node, StartAndWaitAsync, ended.Token);
+        // A request that the host still serves during its shutdown needs the result too.
+        await (isEarly ? node.Lifetime.WaitAsync(_ => StartAndWaitAsync(), default) : StartAndWaitAsync());
 
-        Task StartAndWaitAsync(CancellationToken token)
+        Task StartAndWaitAsync()
         {
-            var migrated = AwaitsMigrations ? Workload.Migrator!.RequireAsync().WaitAsync(token) : null;
-            var starting = node.Work.StartForAsync(work, migrated);
-            return starting.IsFaulted ? starting : wait();
+            if (AwaitsMigrations)
+                _ = Workload.Migrator!.RequireAsync();
+
+            node.Work.StartFor(work);
+            return wait();
         }
     }
 

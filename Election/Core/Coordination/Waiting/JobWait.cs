@@ -43,7 +43,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private TimeSpan HandoverTime => Context.Times.LeaseDuration * 3;
 
     /// <summary>Whether this node leads only for the awaited job: by a handover, or before its host starts.</summary>
-    private bool HoldsBackOtherWork => _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
+    private bool HoldsBackOtherWork => _handoverRequest is not null || Context.Node.Conduct.AdmittedJobs is not null;
 
     private bool ShouldYield => HoldsBackOtherWork && _yielding.IsCompleted && node.Loop.HasOtherCandidate;
 
@@ -179,7 +179,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         {
             _obstacle ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             var reason = $"job '{job.Name}' cannot succeed: {obstacle}";
-            _yielding = node.Lifetime.YieldLeadershipAsync(reason, Timeout.InfiniteTimeSpan, _obstacle.Token);
+            _yielding = node.Core.YieldLeadershipAsync(reason, Timeout.InfiniteTimeSpan, _obstacle.Token);
         }
 
         WithdrawRequest();
@@ -211,7 +211,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }
                 .GetDelay(++_failedHandovers);
             _nextRequestAt = Clock.After(backoff);
-            _yielding = node.Lifetime.YieldLeadershipAsync(
+            _yielding = node.Core.YieldLeadershipAsync(
                 failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed",
                 backoff,
                 cancellationToken);
@@ -245,7 +245,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
 
         if (Clock.GetTimestamp() < _nextRequestAt)
             return $"{Describe(record)}; this node backs off before it requests the leadership again";
-        _handoverRequest ??= node.Loop.RequestHandover();
+        _handoverRequest ??= node.Lifetime.RequestHandover();
         return $"the build of the leader, {leader.NodeId}, does not have this job or version, " +
             "so this node has requested a handover";
     }

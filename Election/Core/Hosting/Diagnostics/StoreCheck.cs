@@ -17,7 +17,7 @@ internal sealed class StoreCheck(Candidate candidate, HealthStatus afterLeaseDur
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var outage = candidate.StoreOutage;
+        var outage = candidate.Core.StoreOutage;
         if (candidate.Context.Health.IsStarved)
             return Task.FromResult(HealthCheckResult.Degraded(StoreHealth.StarvedPool));
         if (outage == TimeSpan.Zero)

@@ -10,7 +10,21 @@ internal sealed record WorkContext(
 {
     public ILedger Ledger { get; init; } = Election.Store;
 
-    public JobAdmission Admission { get; init; } = new(Commands);
+    /// <summary>
+    /// Whether the work of a name waits for work under another lease. Set before the candidate starts. When a wait
+    /// ends, call <see cref="CommandFeed.WakeSchedulers"/>.
+    /// </summary>
+    public Func<string, bool> IsHeldBack { get; set; } = static _ => false;
+
+    /// <summary>Whether a job may start. Later admissions do not change the function's results.</summary>
+    public Func<string, bool> Admission
+    {
+        get
+        {
+            var conduct = Election.Node.Conduct;
+            return name => conduct.Admits(name) && !IsHeldBack(name);
+        }
+    }
 
     /// <summary>Called from any thread. Must not block.</summary>
     public Action<EndedRun>? OnRunEnded { get; init; }

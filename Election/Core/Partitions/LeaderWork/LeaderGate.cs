@@ -12,7 +12,7 @@ namespace AspireElection.Partitions;
 /// <param name="partitioned">The partitioned job or service.</param>
 /// <param name="leaderWork">The leader's work in this build.</param>
 internal sealed class LeaderGate(
-    Candidate node, WorkContext work, WorkDefinition partitioned, IReadOnlyList<WorkDefinition> leaderWork)
+    CandidateCore node, WorkContext work, WorkDefinition partitioned, IReadOnlyList<WorkDefinition> leaderWork)
 {
     private volatile LeaderWait? _wait = LeaderWait.Unread;
     private long _waitingSince = work.Clock.GetTimestamp();
@@ -22,7 +22,8 @@ internal sealed class LeaderGate(
     private bool _wasOpen;
 
     /// <summary>Why the work must not start, or null. A test that has chosen no leader runs no leader work.</summary>
-    public LeaderWait? Wait => StoreCapabilities.Of(node.Store).IsLeftLeaderless?.Invoke() == true ? null : _wait;
+    public LeaderWait? Wait =>
+        StoreCapabilities.Of(node.Context.Store).IsLeftLeaderless?.Invoke() == true ? null : _wait;
 
     /// <summary>For how long the reason has been the same, by the clock of the jobs.</summary>
     public TimeSpan WaitingFor => work.Clock.GetElapsedTime(Volatile.Read(ref _waitingSince));

@@ -12,7 +12,7 @@ namespace AspireElection.Partitions;
 /// <param name="node">The candidate in the main election.</param>
 /// <param name="work">What all work of the node shares.</param>
 /// <param name="leaderWork">The leader's work in this build.</param>
-internal sealed class PartitionGate(Candidate node, WorkContext work, IReadOnlyList<WorkDefinition> leaderWork)
+internal sealed class PartitionGate(CandidateCore node, WorkContext work, IReadOnlyList<WorkDefinition> leaderWork)
 {
     /// <summary>By name, the term in which the last read found no node that runs partitions.</summary>
     private readonly ConcurrentDictionary<string, Leadership> _openIn = new();

@@ -30,7 +30,7 @@ internal sealed class PartitionLease
     private readonly PartitionService _service;
     private readonly LocalPartitions _local;
     private readonly long _openedAt;
-    private IDisposable? _suspension;
+    private IDisposable? _abstention;
     private Task _closing = Task.CompletedTask;
     private long? _seenFreeAt;
     private (long StartedAt, long YieldsUntil) _handover;
@@ -71,14 +71,14 @@ internal sealed class PartitionLease
         Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.Context.Backup = service.Context.Backup;
         Candidate.Context.Host = service.Context.Host;
-        Candidate.AddWork(RunTermAsync);
+        Candidate.Loop.AddWork(RunTermAsync);
         SetIntent(LeaseIntent.Observe);
         Candidate.Lifetime.TryStart();
     }
 
     public string Key { get; }
 
-    public Candidate Candidate { get; }
+    public CandidateCore Candidate { get; }
 
     public WorkRunner Runner { get; }
 
@@ -152,7 +152,7 @@ internal sealed class PartitionLease
 
             var hasReadLease = Observer.Last is not null;
             if (!hasReadLease)
-                return Candidate.StoreError;
+                return Candidate.Context.Health.Error;
 
             if (_error is not { } campaignError)
                 return null;
@@ -173,7 +173,7 @@ internal sealed class PartitionLease
             if (Error is not null)
                 return SlotState.Blocked;
 
-            var isCampaigning = _suspension is null && !IsClosed;
+            var isCampaigning = _abstention is null && !IsClosed;
             return isCampaigning ? SlotState.Waiting : SlotState.None;
         }
     }
@@ -299,9 +299,9 @@ internal sealed class PartitionLease
         Intent = LeaseIntent.Close;
         return _closing = DetachedTask.Start(async () =>
         {
-            Candidate.Loop.PrepareToStop();
+            Candidate.Lifetime.Abstain();
             Candidate.Context.Node.LeaderLoop?.Resign(reason);
-            await Candidate.StopAsync();
+            await Candidate.Lifetime.StopAsync();
             _local.OnChanged();
         });
     }
@@ -322,9 +322,9 @@ internal sealed class PartitionLease
     {
         Intent = intent;
         if (intent == LeaseIntent.Campaign)
-            Interlocked.Exchange(ref _suspension, null)?.Dispose();
+            Interlocked.Exchange(ref _abstention, null)?.Dispose();
         else
-            _suspension ??= Candidate.Loop.SuspendCampaign();
+            _abstention ??= Candidate.Lifetime.Abstain();
     }
 
     private async Task RunTermAsync(Leadership leadership)

@@ -10,7 +10,7 @@ namespace AspireElection.Partitions;
 internal sealed class PlanningRole
 {
     private readonly PartitionService _service;
-    private readonly Candidate? _candidate;
+    private readonly CandidateCore? _candidate;
     private readonly Action _wake;
     private volatile Planner? _planner;
     private volatile bool _isDue;
@@ -23,7 +23,7 @@ internal sealed class PlanningRole
         if (StoreCapabilities.Of(service.Context.Store).PlansPartitions)
             return;
         _candidate = service.CreateCandidate(key: null);
-        _candidate.AddWork(leadership =>
+        _candidate.Loop.AddWork(leadership =>
         {
             var keys = service.Definition.ListKeys is null ? null : new KeySource(service, MakeDue);
             _planner = new Planner(service, leadership, ledger, roster, keys);
@@ -48,9 +48,9 @@ internal sealed class PlanningRole
         var clock = _service.Context.Clock;
         if (Planner?.ShouldYield == true)
             _yieldsUntil = clock.After(_service.Times.ReportTimeout);
-        _candidate?.Standby = !isEnabled || clock.GetTimestamp() < _yieldsUntil;
-        if (isEnabled && _candidate?.Loop.IsStarted == false)
-            _candidate.Lifetime.TryStart();
+        _candidate?.Lifetime.TrySetStandby(!isEnabled || clock.GetTimestamp() < _yieldsUntil);
+        if (isEnabled)
+            _candidate?.Lifetime.TryStart();
     }
 
     public Task RunOnceAsync(CancellationToken cancellationToken)
@@ -59,7 +59,7 @@ internal sealed class PlanningRole
         return Planner?.RunOnceAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
-    public Task StopAsync() => _candidate?.StopAsync() ?? Task.CompletedTask;
+    public Task StopAsync() => _candidate?.Lifetime.StopAsync() ?? Task.CompletedTask;
 
     private void MakeDue()
     {

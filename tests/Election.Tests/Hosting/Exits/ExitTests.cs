@@ -92,6 +92,8 @@ public abstract class ExitTests : SimulatedHostTests
         await requested.Task;
         await Task.Yield();
         await replica.Host.StopAsync();
+        // This is what the host's disposal does to the election. The test still needs the host's services.
+        await replica.Node.DisposeAsync();
     }
 
     private protected static IHostApplicationLifetime LifetimeOf(Replica replica) =>

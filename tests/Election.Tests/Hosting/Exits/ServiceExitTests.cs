@@ -40,6 +40,31 @@ public sealed class ServiceExitTests : ExitTests
             await UntilLeaderAsync(follower);
         });
 
+    [Theory]
+    [InlineData(20, 29, 31)]
+    [InlineData(600, 39, 41)]
+    public void The_lease_is_renewed_until_the_host_is_disposed_or_for_one_more_shutdown_timeout(
+        double disposesAfter, double minGap, double maxGap) => RunNodes(async () =>
+    {
+        var leader = await Build("a", election => AddSubscriber(election, "a", startsOnce: true)).LeadAsync();
+        var follower = await RunAsync("b", _ => { });
+
+        await leader.Host.StopAsync();
+        var stoppedAt = World.Clock.GetTimestamp();
+        _ = DisposeLaterAsync(leader.Node);
+        await DelayAsync(minGap);
+        Assert.False(follower.Node.IsLeader);
+        await UntilLeaderAsync(follower);
+
+        Assert.InRange(World.Clock.GetElapsedTime(stoppedAt).TotalSeconds, minGap, maxGap);
+
+        async Task DisposeLaterAsync(Candidate node)
+        {
+            await DelayAsync(disposesAfter);
+            await node.DisposeAsync();
+        }
+    });
+
     [Fact]
     public void The_successor_reports_an_exit_as_a_handover() => RunNodes(async () =>
     {

@@ -43,7 +43,7 @@ internal static class CoreMutants
                 "new TrustWindow(Clock, grant.AnchoredAt +",
                 "new TrustWindow(Clock, Clock.GetTimestamp() +")),
         new("a late grant starts a term", "work and callbacks run for a term whose trust window has already ended",
-            new Edit(CandidateLoop, "!Node.IsStandby && leadership.IsTrusted;", "!Node.IsStandby;"),
+            new Edit(CandidateLoop, "ResignsBecause is null && leadership.IsTrusted;", "ResignsBecause is null;"),
             new Edit(LeaderLoop, "if (whileLeading.Count > 0 && Leadership.IsTrusted)", "if (whileLeading.Count > 0)")),
         new(
             "observing another leader triggers no renewal",
@@ -101,7 +101,7 @@ internal static class CoreMutants
             "a lease without a leader blocks all candidates for another lease duration",
             new Edit(
                 LeaseRenewer,
-                "if (!isNeeded || !leadership.IsTrusted)",
+                "if (!isNeeded || !(leadership.IsTrusted || leadership.EndsWithProcess))",
                 "if (!_isInDoubt && Clock.GetTimestamp() < DueAt)")),
         new("a lost term continues", "the leader does not step down when the store reports that the lease is lost",
             new Edit(LeaseRenewer, "if (result == RenewAnswer.Lost)", "if (result == RenewAnswer.Lost && _isInDoubt)")),
@@ -128,10 +128,7 @@ internal static class CoreMutants
                 "_context.Threads.WatchDeadline(Leadership, Times.ClockCheckInterval);",
                 "GC.KeepAlive(_context.Threads);")),
         new("work is not awaited before the next campaign", "one node runs the same job twice concurrently",
-            new Edit(
-                LeaderLoop,
-                "await DrainAndReleaseAsync(reason); await AwaitWorkAsync();",
-                "await DrainAndReleaseAsync(reason);")),
+            new Edit(LeaderLoop, "HoldAsync() : AwaitWorkAsync()", "HoldAsync() : Task.CompletedTask")),
         new(
             "lease released before the drain",
             "LeaderElection.Redis and LeaderElection.Postgres: two leaders while the job drains, for 1.1 to 1.5 s",
@@ -141,12 +138,10 @@ internal static class CoreMutants
                 "await ReleaseAsync(); using (ElectionTelemetry.StartStep(\"drain\"))")),
         new("lease released before the step-down", "there are two leaders until the release returns",
             new Edit(LeaderLoop, "hasSteppedDown = Leadership.End(reason);", "hasSteppedDown = true;"),
-            new Edit(LeaderLoop, "await ReleaseAsync(); }", "await ReleaseAsync(); } Leadership.End(reason);")),
+            new Edit(LeaderLoop, "await ReleaseAsync(); } }", "await ReleaseAsync(); } Leadership.End(reason); }")),
         new("no renewals while draining", "the lease expires during a drain that is longer than the lease duration",
-            new Edit(
-                LeaderLoop,
-                "WaitUntilAsync(Math.Min(Renewer.DueAt, limit)); await IterateAsync(isRenewalDue: false);",
-                "WaitUntilAsync(limit);")),
+            new Edit(LeaderLoop, "Math.Min(Renewer.DueAt, checkAt)", "IsResigning ? checkAt : Renewer.DueAt"),
+            new Edit(LeaderLoop, "await Renewer.RenewIfDueAsync(", "if (!IsResigning) await Renewer.RenewIfDueAsync(")),
         new(
             "no release on shutdown",
             "a canceled token also cancels the release, so the successor must wait for the expiry",

@@ -8,24 +8,27 @@ internal sealed record HostMutant(string Promise, Mutant Mutant);
 /// <summary>Defects in how a node starts and exits.</summary>
 internal static class HostMutants
 {
-    private const string Candidate = "Core/Candidates/Candidate.cs";
+    private const string Candidate = "Core/Coordination/Candidate.cs";
     private const string ElectionService = "Core/Hosting/ElectionService.cs";
-    private const string HostStop = "Core/Candidates/Stopping/HostStop.cs";
-    private const string InterruptedStart = "Core/Hosting/InterruptedStart.cs";
+    private const string Exit = "Core/Candidates/Lifetime/NodeLifetime.Exit.cs";
     private const string LeaderLoop = "Core/Candidates/Leading/LeaderLoop.cs";
-    private const string ProcessExit = "Core/Candidates/Stopping/ProcessExit.cs";
     private const string SupervisedService = "Core/Jobs/Execution/Services/SupervisedService.cs";
+    private const string Waits = "Core/Candidates/Lifetime/NodeLifetime.Waits.cs";
 
     public static IReadOnlyList<HostMutant> All { get; } =
     [
         new(HostPromises.WorkDoesNotOverlap, new(
             "an exit releases the lease",
             "the successor starts beside a timer that was left behind",
-            new Edit(ProcessExit, "IsUnderWay && !IsStoreInProcess", "false"))),
+            new Edit(Exit, "State.Exit != ExitStage.None && !IsStoreInProcess", "false"))),
         new(HostPromises.WorkDoesNotOverlap, new(
             "a kept lease is not renewed",
             "it expires while the web server finishes its requests",
-            new Edit(ProcessExit, "isHeld = await TryRenewAsync(ended.Term);", ""))),
+            new Edit(LeaderLoop, "RenewAsync(static term => term.CheckHolding())", "Task.CompletedTask"))),
+        new(HostPromises.WorkDoesNotOverlap, new(
+            "a kept lease ends with the last StoppedAsync",
+            "it expires while the host waits for a lingering service",
+            new Edit(Exit, "await Host.Disposed.CompletesWithinAsync(Host.ShutdownLimit, Context.Clock);", ""))),
         new(HostPromises.WorkDoesNotOverlap, new(
             "a step counts as work of the main election",
             "the migration lease is released while a step still runs",
@@ -37,11 +40,11 @@ internal static class HostMutants
         new(HostPromises.SchemaComesFirst, new(
             "a stopped start returns",
             "the host starts its other services before it stops them",
-            new Edit(ElectionService, "await interruption.EndAsync(cancellationToken);", "return;"))),
+            new Edit(ElectionService, "throw _candidates[0].Lifetime", "return; _candidates[0].Lifetime"))),
         new(HostPromises.StopsEndInTime, new(
             "a shutdown waits for hung work without a limit",
             "the process outlasts its shutdown timeout",
-            new Edit(LeaderLoop, "if (!KeepsHungPartition)", "if (false)"))),
+            new Edit(LeaderLoop, "if (KeepsHungPartition)", "if (true)"))),
         new(HostPromises.StopsEndInTime, new(
             "every stop lasts until the shutdown timeout",
             "a process whose work has ended delays the deployment",
@@ -53,7 +56,19 @@ internal static class HostMutants
         new(HostPromises.ExitsAreOrderly, new(
             "a stopped start is not handled",
             "StopApplication during the migrations crashes the process",
-            new Edit(InterruptedStart, "if (exception == stopped)", "if (false)"))),
+            new Edit(Waits, "if (cause is not InterruptedException && !followsSignal)", "if (!followsSignal)"))),
+        new(HostPromises.ExitsAreOrderly, new(
+            "a signal before the start ends the process",
+            "the finally blocks of Main are skipped",
+            new Edit(Waits, "signal.Cancel = true;", "if (signal is not null) return Task.CompletedTask;"))),
+        new(HostPromises.StopsEndInTime, new(
+            "a wait after the start ignores a stop",
+            "the process outlasts its signal",
+            new Edit(Waits, "Isolate(Host.ApplicationStopping)", "Isolate(default)"))),
+        new(HostPromises.ExitCodesShowTheCause, new(
+            "an interrupted wait exits with code 0",
+            "a script deploys although the migrations have not ended",
+            new Edit(Waits, "Context.Runtime.Process.ExitCode = signalExitCode;", ";"))),
         new(HostPromises.NoExitIsUnasked, new(
             "every undeclared service ends the process",
             "a handover restarts a correct application",
@@ -61,11 +76,14 @@ internal static class HostMutants
         new(HostPromises.NoExitIsUnasked, new(
             "work hangs after the drain limit",
             "a slow cleanup ends the process",
-            new Edit(HostStop, "return limit > drainLimit ? limit : drainLimit + Reserve;", "return drainLimit;"))),
+            new Edit(
+                "Core/Candidates/Context/ElectionContext.cs",
+                "? Host.ShutdownLimit : Times.DrainLimit + NodeHost.Reserve;",
+                "? Times.DrainLimit : Times.DrainLimit;"))),
         new(HostPromises.ExitCodesShowTheCause, new(
             "the library exits with code 0",
             "a platform that restarts only failed processes loses a replica",
-            new Edit(HostStop, "runtime.Process.ExitCode = 1;", ""))),
+            new Edit(Exit, "Context.Runtime.Process.ExitCode = 1;", ";"))),
         new(HostPromises.WorkResumes, new(
             "a started host does not start its candidate",
             "a node that has not waited for a job never leads",

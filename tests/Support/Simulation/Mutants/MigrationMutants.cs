@@ -8,7 +8,7 @@ internal static class MigrationMutants
         new("any build's success counts", "a new build works on the old schema",
             In("MigrationReader", "record.Job.Versions.Contains(job.Version)", "record.Job.Versions.Count > 0")),
         new("a migration lease for each node", "two nodes migrate concurrently",
-            In("MigrationElection", "new Candidate(name,", "new Candidate(name + node.Id.NodeId,")),
+            In("MigrationElection", "new CandidateCore(name,", "new CandidateCore(name + node.Id.NodeId,")),
         new("an earlier run is shared", "a replica becomes ready on a replaced database",
             In("Migrator", "record.IsComplete ? record.LastTerm : long.MaxValue", "0")),
         new("a failing leader keeps its term", "the old build's work never resumes",

@@ -50,14 +50,6 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     /// <summary>A run that resigns or stops its host causes the cancellation, typically as its last action.</summary>
     private bool MayBeUnfinished => ReturnedAfterCancellation && !_hasEndedTerm;
 
-    /// <summary>Must be called in the execution context of the code that stops the host.</summary>
-    public static void OnHostStopping()
-    {
-        // A run that stops its host in a finally block may already have been interrupted for another reason.
-        if (Current.Value is { Leadership.StopReason: null or LossReason.Stopped } attempt)
-            attempt._hasEndedTerm = true;
-    }
-
     /// <summary>Interrupts the calling job if one of its steps has returned too late to count as finished.</summary>
     public static void OnStepReturned(CancellationToken token)
     {
@@ -172,7 +164,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     private async Task<JobOutcome?> CallAsync(CancellationToken token)
     {
         var kind = _policy.FinishOnHandover ? CodeKind.FinishingRun : CodeKind.Run;
-        using var call = term.Code.Enter($"'{job.Name}'", kind);
+        using var call = term.Code.Enter($"'{job.Name}'", kind, OnStoppingHost);
         // Recording the start and creating the thread may have taken a long time.
         if (_policy.FinishOnHandover ? !term.Leadership.IsTrusted : term.IsEnding)
             return null;
@@ -199,6 +191,9 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         OnReturned(token);
         return outcome;
     }
+
+    /// <summary>A run that stops its host in a finally block may already have been interrupted.</summary>
+    private void OnStoppingHost() => _hasEndedTerm |= Leadership.StopReason is null or LossReason.Stopped;
 
     private void OnReturned(CancellationToken token)
     {

@@ -86,7 +86,7 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
         using var lastTurn = new Undo(EndTurn);
         while (!term.IsEnding)
         {
-            var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission.Current);
+            var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission);
             foreach (var job in jobs)
                 await job.UpdateAsync();
             var now = Moment.Of(term.Clock);

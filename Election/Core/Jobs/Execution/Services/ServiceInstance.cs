@@ -63,9 +63,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// </summary>
     public bool HasUnobservableEnd { get; private set; }
 
-    private ElectionThreads Threads => term.Election.Threads;
+    public bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
 
-    private bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
+    private ElectionThreads Threads => term.Election.Threads;
 
     private IHostedLifecycleService? Lifecycle => _service as IHostedLifecycleService;
 
@@ -93,7 +93,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         // is canceled separately, because its callbacks may block.
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
-        using var whenApplicationStops = StopApplicationWatch.Start(term, definition.Name, () => IsStopping);
         await using var scope = definition.Scopes?.CreateAsyncScope();
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
         SetThrough(_completed, ServicePhase.Started);
@@ -187,7 +186,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         var age = new ElapsedTime(term);
         await Task.WhenAny(work);
         // A loop may also observe ApplicationStopping, which is canceled before the service is stopped.
-        var wasStopped = IsStopping || _start.IsCancellationRequested || term.Election.Host.IsRequested;
+        var wasStopped = IsStopping || _start.IsCancellationRequested || term.Election.Host.IsStopRequested;
         if (!work.IsCompletedSuccessfully || wasStopped)
             return;
 

@@ -38,7 +38,7 @@ internal sealed class ServiceSupervisor(TermContext term, IReadOnlyList<Supervis
         using var whenStopped = _wake.SetOn(term.Stopping);
         while (!term.IsEnding)
         {
-            var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission.Current);
+            var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission);
             var now = Moment.Of(term.Clock);
             var created = services
                 .Select(service => service.Update(now, isAdmitted(service.Name), _wake))

@@ -142,7 +142,7 @@ internal sealed class SupervisedService : ActiveWork
         // A service gets no span, because all of its work would end up in one trace that lasts for days.
         var result = await ExecuteAsync(null, CreateLogScope(), async () =>
         {
-            using var call = Term.Code.Enter($"'{Name}'", CodeKind.Loop);
+            using var call = Term.Code.Enter($"'{Name}'", CodeKind.Loop, () => OnStoppingHost(instance));
             // The exit begins before the call ends, which would let a handover release the lease.
             using var whenEnded = new Undo(() => ExitIfNeeded(instance));
             await instance.RunAsync(error => Report(error is null, error));
@@ -161,20 +161,35 @@ internal sealed class SupervisedService : ActiveWork
 
     /// <summary>A store inside the process is for tests and development, which an exit would only disrupt.</summary>
     private bool NeedsExit(ServiceInstance instance) => Definition.StartsOncePerProcess ??
-        (instance.HasUnobservableEnd && !Term.Election.Exit.IsStoreInProcess);
+        (instance.HasUnobservableEnd && !Term.Election.Lifetime.IsStoreInProcess);
 
     private void ExitIfNeeded(ServiceInstance instance)
     {
         if (!instance.WasCalled || !NeedsExit(instance))
             return;
 
-        var exit = Term.Election.Exit;
         var startsOnce = Definition.StartsOncePerProcess == true;
-        if (startsOnce)
-            exit.Retire();
-
         var cause = startsOnce ? "can start only once per process" : "may have left work behind";
-        exit.Begin($"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause));
+        Term.Election.Lifetime.Exit(
+            $"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause), startsOnce);
+    }
+
+    /// <summary>
+    /// Turns the exit into a failure if the service calls <c>StopApplication</c> because the election has stopped it.
+    /// Under the generic host, only a shutdown stops a service, so many make that call in a <c>finally</c> block.
+    /// </summary>
+    /// <remarks>
+    /// The call cannot be ignored, because a service may rely on the exit to end its work. With the exit code 0,
+    /// however, a supervisor that restarts only failed processes would lose one replica in each pause, handover or
+    /// outage.
+    /// </remarks>
+    private void OnStoppingHost(ServiceInstance instance)
+    {
+        if (!instance.IsStopping || Term.Election.Host.Stopping.IsCompleted)
+            return;
+
+        Term.Election.Lifetime.MarkExitAsFailure();
+        ServiceLog.StoppedApplication(Term.Logger, Term.Context.Main.Election, Name);
     }
 
     private void Report(bool hasStarted, string? error)

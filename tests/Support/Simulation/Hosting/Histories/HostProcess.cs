@@ -99,6 +99,8 @@ internal sealed class HostProcess
 
     public bool HasRunFinallyBlock { get; private set; }
 
+    public bool WasWaitInterrupted { get; private set; }
+
     public bool HasStoppedFinishedService { get; set; }
 
     /// <summary>When a migration step that can never succeed first failed, or null.</summary>
@@ -286,7 +288,16 @@ internal sealed class HostProcess
     private async Task WaitForJobAsync(MainPhase phase)
     {
         Phase = phase;
-        await Election.WaitForJobAsync(_deployment.Application.AwaitedJob);
+        try
+        {
+            await Election.WaitForJobAsync(_deployment.Application.AwaitedJob);
+        }
+        catch (OperationCanceledException)
+        {
+            WasWaitInterrupted = true;
+            throw;
+        }
+
         Note("returns from its wait");
         _deployment.Work.OnSchemaUsed(this, "the code after the wait");
     }

@@ -134,10 +134,10 @@ internal sealed class RolloutProcess
         var partitions = Work.DefinePartitions();
         var context =
             Candidate.Work.CreateContext([migrations, .. leaderWork, .. partitions.Select(p => p.Work)], Host.Clock);
-        var election = new MigrationElection(MigrationElection.NameOf(Candidate.Election), Candidate, options);
-        var migrator = new Migrator(Candidate, context, migrations, election, database: null);
+        var election = new MigrationElection(MigrationElection.NameOf(Candidate.Election), Candidate.Core, options);
+        var migrator = new Migrator(Candidate.Core, context, migrations, election, database: null);
         var runner = WorkloadFactory.AddLeaderWork(Candidate, context, leaderWork, migrator, options, new(100));
-        var client = partitions.Count == 0 ? null : new PartitionClient(Candidate, context, partitions);
+        var client = partitions.Count == 0 ? null : new PartitionClient(Candidate.Core, context, partitions);
         return new Workload(context, migrator, runner, client);
     }
 }

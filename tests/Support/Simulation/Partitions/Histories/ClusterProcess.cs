@@ -39,7 +39,7 @@ internal sealed class ClusterProcess
         var runner = leaderWork.Count == 0 ? null : new WorkRunner(context, leaderWork);
         if (runner is not null)
             Candidate.AddWork(runner.RunAsync);
-        Candidate.Work.Attach(() => new Workload(context, null, runner, new(Candidate, context, definitions)));
+        Candidate.Work.Attach(() => new Workload(context, null, runner, new(Candidate.Core, context, definitions)));
         Candidate.Work.Prepare();
     }
 

@@ -31,10 +31,6 @@ internal sealed class ExitChecks(Deployment deployment)
     private static readonly TimeSpan TestLimit = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<HostProcess, long> _busyAt = [];
-    private readonly HashSet<HostProcess> _ignoringStop = [];
-
-    /// <summary>Whether the process has kept waiting for its job after its stop was requested.</summary>
-    public bool HasIgnoredStop(HostProcess process) => _ignoringStop.Contains(process);
 
     /// <summary>Called at short intervals for each process that is alive.</summary>
     public void Check(HostProcess process)
@@ -65,8 +61,7 @@ internal sealed class ExitChecks(Deployment deployment)
 
         // No host handles a signal before its start, and every host throws if it is stopped before its start.
         var isKilledOutsideLibrary = stop.Phase == MainPhase.Preparing && ending == Ending.Signal;
-        var isCanceledBeforeHost = stop.Phase is MainPhase.WaitingBeforeStart or MainPhase.Preparing &&
-            stop.Cause != StopCause.Signal && exception is OperationCanceledException;
+        var isCanceledBeforeHost = stop.Phase == MainPhase.Preparing && exception is OperationCanceledException;
         if (isKilledOutsideLibrary || isCanceledBeforeHost)
             return;
 
@@ -74,20 +69,10 @@ internal sealed class ExitChecks(Deployment deployment)
             deployment.Fail(HostPromises.ExitsAreOrderly, $"{process} crashed with {exception}");
 
         if (!process.HasRunFinallyBlock)
-        {
-            var message = $"{process} skipped its finally block";
-            deployment.Fail(HostPromises.ExitsAreOrderly, message, CauseOfSkip(stop.Phase, ending));
-        }
+            deployment.Fail(HostPromises.ExitsAreOrderly, $"{process} skipped its finally block");
 
         CheckExitCode(process, stop);
     }
-
-    private static KnownFault? CauseOfSkip(MainPhase phase, Ending ending) => (phase, ending) switch
-    {
-        (MainPhase.Starting, Ending.ExitWasCalled) or (MainPhase.WaitingBeforeStart, Ending.Signal) =>
-            KnownFault.SignalSkipsFinallyBlocks,
-        _ => null,
-    };
 
     private bool NeedsExit(Execution execution)
     {
@@ -108,10 +93,16 @@ internal sealed class ExitChecks(Deployment deployment)
     private void CheckExitCode(HostProcess process, StopRequest stop)
     {
         var isFailure = stop.Cause is StopCause.Library or StopCause.ServiceCall;
-        // A program whose explicit wait is interrupted has not done its work, so it may have the signal's code.
-        var isInterruptedWait =
+        var isSignalInWait =
             stop is { Cause: StopCause.Signal, Phase: MainPhase.WaitingBeforeStart or MainPhase.WaitingAfterStart };
-        if (!isInterruptedWait && process.ExitCode != (isFailure ? 1 : 0))
+        // A program whose explicit wait is interrupted has not done its work.
+        var isRight = process.WasWaitInterrupted switch
+        {
+            true when isSignalInWait => process.ExitCode is 130 or 143,
+            true => process.ExitCode is 1 or 130 or 143,
+            _ => process.ExitCode == (isFailure ? 1 : 0),
+        };
+        if (!isRight)
             deployment.Fail(HostPromises.ExitCodesShowTheCause, $"{process} exited with {process.ExitCode}: {stop}");
     }
 
@@ -123,9 +114,6 @@ internal sealed class ExitChecks(Deployment deployment)
         var idleSince = _busyAt.GetValueOrDefault(process, stop.At);
         var elapsed = deployment.Faults.GetRunningTime(process, stop.At);
         var idle = deployment.Faults.GetRunningTime(process, idleSince);
-        if (process.Phase == MainPhase.WaitingAfterStart && elapsed > IdleLimit && _ignoringStop.Add(process))
-            Fail(process, "still waits for its job");
-
         var isDisturbed = deployment.Faults.HaveDisturbed(process, stop.At);
         if (elapsed > (isDisturbed ? StopLimitInOutage : StopLimit))
             FailAndKill(process, $"still runs {elapsed.TotalSeconds:0} s after its stop was requested");
@@ -134,20 +122,14 @@ internal sealed class ExitChecks(Deployment deployment)
     }
 
     private bool IsBusy(HostProcess process) =>
-        process.Phase is MainPhase.Preparing or MainPhase.WaitingAfterStart ||
+        process.Phase == MainPhase.Preparing ||
         process.IsServerStopping ||
         (process.HostStoppedAt is not null && deployment.Application.HasLingeringService) ||
         process.Executions.Any(execution => execution.IsRunning && execution.Kind != WorkKind.LeftBehind);
 
-    private void Fail(HostProcess process, string problem)
-    {
-        var cause = HasIgnoredStop(process) ? KnownFault.WaitAfterStartIgnoresStop : null;
-        deployment.Fail(HostPromises.StopsEndInTime, $"{process} {problem}", cause);
-    }
-
     private void FailAndKill(HostProcess process, string problem)
     {
-        Fail(process, problem);
+        deployment.Fail(HostPromises.StopsEndInTime, $"{process} {problem}");
         deployment.Kill(process);
     }
 

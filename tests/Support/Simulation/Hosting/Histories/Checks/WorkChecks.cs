@@ -16,7 +16,7 @@ internal sealed class WorkChecks(Deployment deployment)
         foreach (var other in others)
         {
             if (!MayOutlastLease(other) && !MayOutlastLease(execution))
-                deployment.Fail(HostPromises.WorkDoesNotOverlap, $"{execution} began beside {other}", CauseOf(other));
+                deployment.Fail(HostPromises.WorkDoesNotOverlap, $"{execution} began beside {other}");
         }
     }
 
@@ -39,16 +39,5 @@ internal sealed class WorkChecks(Deployment deployment)
             return true;
 
         return execution.StopRequestedAt is { } since && deployment.Faults.HaveDisturbed(execution.Process, since);
-    }
-
-    private KnownFault? CauseOf(Execution earlier)
-    {
-        if (deployment.Exits.HasIgnoredStop(earlier.Process))
-            return KnownFault.WaitAfterStartIgnoresStop;
-
-        // A lease that was released, instead of left to expire, moves sooner.
-        var sinceHostStopped = deployment.Now - earlier.Process.HostStoppedAt;
-        var hasExpired = sinceHostStopped > deployment.History.Plan.LeaseDuration.Ticks / 2;
-        return deployment.Application.HasLingeringService && hasExpired ? KnownFault.LeaseEndsBeforeProcess : null;
     }
 }

@@ -22,7 +22,7 @@ internal enum Ending
 internal sealed class SimulatedProcess(Action<Ending, Exception?> onEnding) : ElectionProcess
 {
     private readonly List<SignalHandler> _signalHandlers = [];
-    private readonly List<Action<Exception>> _crashHandlers = [];
+    private Func<Exception, Task>? _onCrash;
     private bool _hasEnded;
 
     public override int ExitCode { get; set; }
@@ -36,7 +36,7 @@ internal sealed class SimulatedProcess(Action<Ending, Exception?> onEnding) : El
         return new Undo(() => _signalHandlers.Remove(registration));
     }
 
-    public override void HandleCrash(Action<Exception> handler) => _crashHandlers.Add(handler);
+    public override void HandleCrash(Func<Exception, Task> handler) => _onCrash = handler;
 
     public async Task RunAsync(Func<Task> main)
     {
@@ -47,7 +47,7 @@ internal sealed class SimulatedProcess(Action<Ending, Exception?> onEnding) : El
         }
         catch (Exception exception)
         {
-            _crashHandlers.ForEach(handler => handler(exception));
+            await (_onCrash?.Invoke(exception) ?? Task.CompletedTask);
             End(Ending.UnhandledException, exception);
         }
     }

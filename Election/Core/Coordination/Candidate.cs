@@ -17,10 +17,6 @@ namespace AspireElection;
 /// </remarks>
 public sealed class Candidate : ILeaderElection, IAsyncDisposable
 {
-    private readonly ElectionEventPublisher _events;
-    private readonly CandidateLifetime _lifetime;
-    private readonly CandidateStatus _status;
-
     /// <summary>Creates a candidate. It does not campaign until it is started.</summary>
     /// <param name="election">The election's name: 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>.</param>
     /// <param name="store">The store that holds the election. The candidate does not dispose it.</param>
@@ -41,54 +37,48 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         ElectionOptions options,
         ILogger? logger,
         ElectionRuntime runtime,
-        CandidatePurpose purpose = CandidatePurpose.Application,
-        CandidateId? sharedId = null)
+        CandidatePurpose purpose = CandidatePurpose.Application)
     {
-        ThrowIfInvalid(election, options);
-        var times = ElectionDurations.From(options);
-        var mode = FailoverMode.Of(options, store, runtime.Threads, purpose);
-        var id = sharedId ??
-            CandidateId.Create(options.NodeId, options.InstanceId, runtime.Random, mode.LivenessName);
-        var isMuted = purpose != CandidatePurpose.Application;
-        var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
-        var node = new LocalNode(id, options, purpose);
-        var safeLogger = NonThrowingLogger.Wrap(logger);
-        Context = new ElectionContext(election, store, times, runtime, safeLogger, telemetry, node);
-
-        _events = new ElectionEventPublisher(Context, options.Announcements);
-        Loop = new CandidateLoop(Context, _events, mode);
-        Context.Loop = Loop;
         Work = new WorkloadController(this);
-        _lifetime = new CandidateLifetime(Context, Loop, _events, Work, options);
-        _status = new CandidateStatus(Context, Loop);
+        Core = new CandidateCore(election, store, options, logger, runtime, purpose) { Workload = Work };
     }
 
     /// <inheritdoc/>
     public string Election => Context.Election;
 
     /// <inheritdoc/>
-    public CandidateId Id => Context.Node.Id;
+    public CandidateId Id => Core.Id;
 
     /// <inheritdoc/>
-    public bool IsLeader => Context.Node.Leadership is not null;
+    public bool IsLeader => Core.IsLeader;
 
     /// <inheritdoc/>
-    public Leadership? Leadership => Context.Node.Leadership;
+    public Leadership? Leadership => Core.Leadership;
 
     /// <inheritdoc/>
     public Role Role => Loop.Role;
 
     /// <inheritdoc/>
-    public Leader? Leader => _status.Leader;
+    public Leader? Leader => Core.Leader;
 
     /// <inheritdoc/>
     public IReadOnlyList<Member> Members => Loop.Heartbeat.Members;
 
     /// <inheritdoc/>
-    public IReadOnlyList<Member> LiveMembers => _status.LiveMembers;
+    public IReadOnlyList<Member> LiveMembers
+    {
+        get
+        {
+            var (recent, role) = (Loop.Heartbeat.Recent, Role);
+            if (role == Role.Stopped || recent.Any(m => m.Id == Id))
+                return recent;
+            // The address is omitted, because the application's address function may throw.
+            return [new Member(Election, Id, role, Priority, null, Loop.Observer.HighestTerm), .. recent];
+        }
+    }
 
     /// <inheritdoc/>
-    public int Priority { get => Context.Node.Priority; set => Loop.SetPriority(value); }
+    public int Priority { get => Context.Node.State.Priority; set => Lifetime.SetPriority(value); }
 
     /// <inheritdoc/>
     public bool Standby
@@ -106,14 +96,14 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     /// <inheritdoc/>
     public string? StoreError => Context.Health.Error;
 
-    /// <summary>How long the store has been unavailable, or zero while it is available.</summary>
-    internal TimeSpan StoreOutage => _status.StoreOutage;
-
     /// <summary>
     /// The time since the candidate's background loops last made progress. Far more than one lease duration means
     /// that they hang. Zero if the candidate is not running.
     /// </summary>
-    internal TimeSpan TimeSinceLastLoop => _status.TimeSinceLastIteration;
+    internal TimeSpan TimeSinceLastLoop => Loop.IsRunning
+        ? Context.Clock.GetElapsedTime(
+            Math.Min(Context.Node.LeaderLoop?.LastIterationAt ?? long.MaxValue, Loop.Heartbeat.LastIterationAt))
+        : TimeSpan.Zero;
 
     /// <summary>The lease duration in use.</summary>
     public TimeSpan LeaseDuration => Context.Times.LeaseDuration;
@@ -128,13 +118,15 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     /// The in-process channel on which this node announces its leadership. Candidates of one process can share it
     /// through <see cref="ElectionOptions.Announcements"/>.
     /// </summary>
-    public Announcements Announcements => _events.Announcements;
+    public Announcements Announcements => Core.Events.Announcements;
 
-    internal ElectionContext Context { get; }
+    internal CandidateCore Core { get; }
 
-    internal CandidateLoop Loop { get; }
+    internal ElectionContext Context => Core.Context;
 
-    internal CandidateLifetime Lifetime => _lifetime;
+    internal CandidateLoop Loop => Core.Loop;
+
+    internal NodeLifetime Lifetime => Core.Lifetime;
 
     internal WorkloadController Work { get; }
 
@@ -145,11 +137,20 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     /// wait for the store.
     /// </summary>
     /// <exception cref="InvalidOperationException">The candidate was already started or stopped.</exception>
-    public Task StartAsync() => _lifetime.StartAsync(CancellationToken.None);
+    public Task StartAsync() => StartAsync(CancellationToken.None);
 
     /// <inheritdoc cref="StartAsync()"/>
     /// <param name="cancellationToken">If the token is already canceled, the candidate does not start.</param>
-    public Task StartAsync(CancellationToken cancellationToken) => _lifetime.StartAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+            return Task.FromCanceled(cancellationToken);
+        if (Lifetime.TryStart())
+            return Task.CompletedTask;
+
+        throw new InvalidOperationException(
+            $"The candidate {Id} of election '{Election}' was already started or stopped. Create a new candidate.");
+    }
 
     /// <inheritdoc/>
     public Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) =>
@@ -168,17 +169,17 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     public Task<bool> ResignAsync(CancellationToken cancellationToken) => ResignAsync().WaitAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public ElectionSnapshot Snapshot() => _status.Snapshot();
+    public ElectionSnapshot Snapshot() => Core.Snapshot();
 
     /// <summary>
     /// Subscribes to every change that happens after this call, in order, until the candidate stops or the subscription
     /// is disposed. <see cref="Subscription{T}.Lost"/> counts the changes that a slow reader missed.
     /// </summary>
-    internal Subscription<ElectionChange> Subscribe() => _events.Subscribe();
+    internal Subscription<ElectionChange> Subscribe() => Core.Events.Subscribe();
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ElectionChange> ObserveAsync(CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(_events.ReadChangesAsync(cancellationToken));
+        CallerContext.Leave(Core.Events.ReadChangesAsync(cancellationToken));
 
     /// <summary>
     /// Starts a job on this node regardless of its schedule, and returns without waiting for it. If the job is running,
@@ -242,7 +243,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     /// ignores its cancellation token is awaited for the host's shutdown timeout, or 30 s without a host.
     /// </summary>
     /// <remarks>Called from the candidate's own work, it only begins the stop.</remarks>
-    public Task StopAsync() => _lifetime.StopAsync();
+    public Task StopAsync() => Lifetime.StopAsync();
 
     /// <inheritdoc cref="StopAsync()"/>
     /// <param name="cancellationToken">Cancels the wait. The candidate keeps stopping.</param>
@@ -252,38 +253,24 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        // A host can be disposed without having been stopped. The migrations and partitions only share it.
-        if (Context.Node.Purpose == CandidatePurpose.Application)
-            Context.Host.OnCompleted();
-
-        await StopAsync();
-        await Context.Exit.FinishAsync();
+        await Lifetime.DisposeAsync();
     }
 
     /// <summary>Enters or leaves standby, even if that ends the process.</summary>
-    internal void SetStandby(bool isStandby) => Loop.SetStandby(isStandby, Work.OnStandbyChanged);
+    internal void SetStandby(bool isStandby)
+    {
+        if (!Lifetime.TrySetStandby(isStandby))
+            return;
+
+        Work.OnStandbyChanged();
+        if (Loop.IsRunning)
+            Loop.LogStandby(isStandby);
+    }
 
     /// <inheritdoc cref="CandidateLoop.AddWork"/>
     internal void AddWork(Func<Leadership, Task> work) => Loop.AddWork(work);
 
-    /// <inheritdoc cref="CandidateLifetime.UntilLeadingAsync"/>
+    /// <inheritdoc cref="CandidateCore.UntilLeadingAsync"/>
     internal Task<Leadership> UntilLeadingAsync(CancellationToken cancellationToken = default) =>
-        _lifetime.UntilLeadingAsync(cancellationToken);
-
-    private static void ThrowIfInvalid(string election, ElectionOptions options)
-    {
-        var problems = ElectionOptionsValidator.Problems(election, options);
-        if (problems.Count > 0)
-        {
-            var messages = problems.Select(p => $"{p.Setting} is {p.Value}; allowed: {p.Allowed}");
-            throw new ArgumentException(string.Join("; ", messages));
-        }
-
-        var announcements = options.Announcements;
-        if (announcements is not null && announcements.Election != election)
-        {
-            throw new ArgumentException(
-                $"Announcements belongs to election '{announcements.Election}'; allowed: one for '{election}'");
-        }
-    }
+        Core.UntilLeadingAsync(cancellationToken);
 }

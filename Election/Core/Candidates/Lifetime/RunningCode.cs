@@ -45,10 +45,11 @@ internal sealed class RunningCode(ElectionContext context)
     /// <summary>Counts the rest of the calling asynchronous method as running, until the result is disposed.</summary>
     /// <param name="description">Names the code in a log message.</param>
     /// <param name="kind">Decides how long the code may take to stop.</param>
-    public IDisposable Enter(string description, CodeKind kind)
+    /// <param name="onStoppingHost">Called if this code stops its host.</param>
+    public IDisposable Enter(string description, CodeKind kind, Action? onStoppingHost = null)
     {
         var ended = new TaskCompletionSource();
-        var call = new Call(context, description, kind, ended.Task);
+        var call = new Call(context, description, kind, ended.Task, onStoppingHost);
         lock (_gate)
             _calls.Add(call);
 
@@ -73,7 +74,8 @@ internal sealed class RunningCode(ElectionContext context)
     };
 
     /// <summary>One run of a job, one instance of a service, or one call of a function.</summary>
-    internal sealed record Call(ElectionContext Context, string Description, CodeKind Kind, Task Ended)
+    internal sealed record Call(
+        ElectionContext Context, string Description, CodeKind Kind, Task Ended, Action? OnStoppingHost)
     {
         /// <summary>Whether this code has resigned or stopped its candidate, and so caused its cancellation.</summary>
         public bool HasEndedTerm { get; set; }

@@ -1,0 +1,129 @@
+using System.Runtime.InteropServices;
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+// A request to stop ends every wait of the application with an exception, so that its finally blocks run. If nothing
+// catches that exception, the process exits in order instead of crashing.
+internal sealed partial class NodeLifetime
+{
+    private int _earlyWaits;
+    private int _endedEarlyWaits;
+    private int _signalExitCode;
+
+    /// <summary>Runs an application's explicit wait, and cancels it when the node or its host is to stop.</summary>
+    public async Task WaitAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
+    {
+        using var terminate = HandleSignal(PosixSignal.SIGTERM, exitCode: 143);
+        using var interrupt = HandleSignal(PosixSignal.SIGINT, exitCode: 130);
+        using var quit = HandleSignal(PosixSignal.SIGQUIT, exitCode: 131);
+        using var early = BeginEarlyWait();
+        using var nodeStops = Context.Threads.Isolate(candidate.Stopping);
+        using var hostStops = Context.Threads.Isolate(Host.ApplicationStopping);
+        using var end =
+            CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, nodeStops.Token, hostStops.Token);
+        try
+        {
+            await wait(end.Token);
+            // The application would otherwise continue although a signal that nothing else handles has arrived.
+            if (early is not null)
+                Host.ApplicationStopping.ThrowIfCancellationRequested();
+        }
+        catch (OperationCanceledException) when (Host.IsStopRequested)
+        {
+            if (Host.IsPending)
+                await StopWithoutHostAsync();
+
+            // A caller can recognize the cancellation of a token that it has passed.
+            var cause = cancellationToken.IsCancellationRequested ? cancellationToken : Host.ApplicationStopping;
+            throw Interrupt(isHostStart: false, cause);
+        }
+    }
+
+    /// <summary>Counts a wait ahead of the host, until the result is disposed. Null if there is no such host.</summary>
+    public IDisposable? BeginEarlyWait()
+    {
+        if (!Host.IsPending)
+            return null;
+
+        Host.OnEarlyWork?.Invoke();
+        Interlocked.Increment(ref _earlyWaits);
+        Change(static state => state.Phase == NodePhase.Overdue ? state with { Phase = NodePhase.AheadOfHost } : state);
+        return new Undo(() => _ = DetachedTask.Start(EndEarlyWaitAsync));
+    }
+
+    /// <summary>Returns the exception with which a wait ends because the application is stopping.</summary>
+    public OperationCanceledException Interrupt(bool isHostStart, CancellationToken cancellationToken)
+    {
+        Context.Runtime.Process.HandleCrash(OnCrashAsync);
+        return new InterruptedException(isHostStart, cancellationToken);
+    }
+
+    private async Task StopWithoutHostAsync()
+    {
+        Host.OnStopping();
+        await StopAsync().CompletesWithinAsync(Host.ShutdownLimit, Context.Clock);
+        Host.OnStopped();
+    }
+
+    private async Task EndEarlyWaitAsync()
+    {
+        var number = Interlocked.Increment(ref _endedEarlyWaits);
+        // A job outlasts a wait that was canceled, and a preemption would interrupt it.
+        do
+        {
+            await Context.Clock.PauseAsync(Context.Times.LeaseDuration, candidate.Stopping);
+        }
+        while (MayBecomeOverdue() && candidate.Workload!.IsBusy);
+
+        Change(state => MayBecomeOverdue() ? state.Reach(NodePhase.Overdue) : state);
+
+        bool MayBecomeOverdue() => State.Phase == NodePhase.AheadOfHost && Volatile.Read(ref _earlyWaits) == number;
+    }
+
+    private IDisposable? HandleSignal(PosixSignal signal, int exitCode) =>
+        Host.Exists ? Context.Runtime.Process.HandleSignal(signal, context => OnSignalAsync(context, exitCode)) : null;
+
+    private Task OnSignalAsync(PosixSignalContext signal, int exitCode)
+    {
+        Volatile.Write(ref _signalExitCode, exitCode);
+        if (Host.HasBegunToStart)
+            return Task.CompletedTask;
+
+        signal.Cancel = true;
+        Context.Runtime.Process.HandleCrash(OnCrashAsync);
+        Host.StopApplication();
+        // If its console is closed, Windows ends the process when the handler returns.
+        return StopAsync();
+    }
+
+    private async Task OnCrashAsync(Exception exception)
+    {
+        var cause = exception.GetBaseException();
+        var signalExitCode = Volatile.Read(ref _signalExitCode);
+        // An application that catches the interruption and continues gets another cancellation from its host's start.
+        var followsSignal = signalExitCode != 0 && cause is OperationCanceledException;
+        if (cause is not InterruptedException && !followsSignal)
+            return;
+
+        if (!Host.Disposed.IsCompleted)
+            await Task.WhenAny(Host.ShutDownAsync!());
+
+        // A program whose explicit wait was interrupted has not done its work, so the script that runs it must stop.
+        if (followsSignal)
+            Context.Runtime.Process.ExitCode = signalExitCode;
+        else if (cause is InterruptedException { IsHostStart: false })
+            SetFailureCode();
+
+        Context.Runtime.Process.Exit();
+    }
+
+    private sealed class InterruptedException(bool isHostStart, CancellationToken cancellationToken)
+        : OperationCanceledException("The application was stopped while it was waiting.", cancellationToken)
+    {
+        public bool IsHostStart => isHostStart;
+
+        /// <summary>The host logs the exception that ends its start, and an ordinary stop is no defect.</summary>
+        public override string? StackTrace => null;
+    }
+}
