@@ -60,7 +60,7 @@ public interface ILeaderElection
     /// until the process exits or the configured value changes.
     /// </remarks>
     /// <exception cref="InvalidOperationException">
-    /// The handover would stop a service that ends the process, which would forget the value.
+    /// The handover would stop a service that starts once per process, and the next process would not have the value.
     /// </exception>
     bool Standby { get; set; }
 

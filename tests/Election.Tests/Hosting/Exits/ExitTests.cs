@@ -80,8 +80,9 @@ public abstract class ExitTests : SimulatedHostTests
     /// <summary>Lets the leader's renewals fail until its term has expired.</summary>
     private protected async Task ExpireAsync(Replica leader)
     {
+        var leadership = leader.Node.Leadership!;
         Server.OnRenew = (_, _) => throw new StoreUnavailableException("The server is unreachable.");
-        await Poll.UntilAsync(() => !leader.Node.IsLeader, "the term expires");
+        await Poll.UntilAsync(() => !leadership.IsTrusted, "the term expires");
         Server.OnRenew = null;
     }
 

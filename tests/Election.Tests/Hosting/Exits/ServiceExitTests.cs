@@ -164,13 +164,11 @@ public sealed class ServiceExitTests : ExitTests
             Assert.Equal(starts, Journal.Count("a started"));
         });
 
-    [Theory]
-    [InlineData(null)]
-    [InlineData(true)]
-    public void Setting_standby_in_code_throws_if_it_would_end_the_process(bool? startsOnce) => RunNodes(async () =>
+    [Fact]
+    public void Setting_standby_in_code_throws_if_it_would_end_the_process() => RunNodes(async () =>
     {
-        var leader = await RunAsync("a", election => AddSubscriber(election, "a", startsOnce));
-        var follower = await RunAsync("b", election => AddSubscriber(election, "b", startsOnce));
+        var leader = await RunAsync("a", election => AddSubscriber(election, "a", startsOnce: true));
+        var follower = await RunAsync("b", election => AddSubscriber(election, "b", startsOnce: true));
 
         var error = Assert.Throws<InvalidOperationException>(() => leader.Node.Standby = true);
         follower.Node.Standby = true;
@@ -227,12 +225,18 @@ public sealed class ServiceExitTests : ExitTests
 
     private void AddSubscriber(ElectionBuilder election, string node, bool? startsOnce, bool loops = false) =>
         election.AddHostedService(
-            _ => new Worker(stopping =>
+            services => new Worker(stopping =>
             {
                 Journal.Write($"{node} started");
-                return loops ? Task.Delay(Timeout.Infinite, stopping) : Task.CompletedTask;
+                if (loops)
+                    return Task.Delay(Timeout.Infinite, stopping);
+
+                _ = WorkForeverAsync();
+                return Task.CompletedTask;
             }),
             options => options.StartsOncePerProcess = startsOnce);
+
+    private async Task WorkForeverAsync() => await Unblocked.Task;
 
     /// <summary>Imitates a web server that takes longer than a lease duration to finish its requests.</summary>
     private sealed class SlowServer(Func<double, Task> delay) : IHostedService

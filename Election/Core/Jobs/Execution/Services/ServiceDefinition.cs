@@ -19,4 +19,7 @@ internal sealed class ServiceDefinition(
 
     /// <summary>Whether the service can start only once in a process, or null if that is not declared.</summary>
     public bool? StartsOncePerProcess { get; init; } = false;
+
+    /// <summary>Lists the objects that were created for the instance in a scope, and for no other consumer.</summary>
+    public Func<IServiceProvider, IEnumerable<object>> ListOwnObjects { get; init; } = static _ => [];
 }

@@ -40,6 +40,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _start = new();
     private readonly List<Exception> _errors = [];
+    private readonly Leftovers _leftovers = new();
     private IHostedService? _service;
     private Task? _earlierWork;
     private bool _isShared;
@@ -49,7 +50,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// <summary>Whether the start waits for the instance of an earlier term, which may never end.</summary>
     public bool MayStall { get; init; }
 
-    /// <summary>Called when <see cref="ReturnedAt"/> or <see cref="HasUnobservableEnd"/> has been set.</summary>
+    /// <summary>Called when <see cref="ReturnedAt"/> or <see cref="MayLeaveWorkBehind"/> has been set.</summary>
     public Action? OnChanged { get; init; }
 
     /// <summary>Whether a start phase of the application's service was called.</summary>
@@ -59,9 +60,10 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     public DateTimeOffset? ReturnedAt { get; private set; }
 
     /// <summary>
-    /// Whether the instance has started and has no running <c>ExecuteAsync</c>, whose end would show that of its work.
+    /// Whether the instance has started, and neither a running <c>ExecuteAsync</c> nor a declaration shows when its
+    /// work ends.
     /// </summary>
-    public bool HasUnobservableEnd { get; private set; }
+    public bool MayLeaveWorkBehind { get; private set; }
 
     public bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
 
@@ -94,6 +96,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
         await using var scope = definition.Scopes?.CreateAsyncScope();
+        using var whenStopped = new Undo(() => Forget(scope?.ServiceProvider));
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
         SetThrough(_completed, ServicePhase.Started);
         if (_errors.Count == 0)
@@ -119,6 +122,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
             ExceptionDispatchInfo.Throw(errors is [var only] ? only : new AggregateException(errors));
     }
 
+    /// <summary>After <see cref="RunAsync"/>, describes what the service has left behind, or returns null.</summary>
+    public Task<string?> FindLeftoverAsync() => _leftovers.FindAsync(term.Election.Clock);
+
     private static TaskCompletionSource[] PerPhase(TaskCreationOptions options) =>
         [.. Enum.GetValues<ServicePhase>().Select(_ => new TaskCompletionSource(options))];
 
@@ -126,6 +132,15 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     {
         foreach (var phase in phases.AsSpan(..((int)last + 1)))
             phase.TrySetResult();
+    }
+
+    /// <summary>Leaves only weak references, so that whatever else references the service can be detected.</summary>
+    private void Forget(IServiceProvider? scope)
+    {
+        if (MayLeaveWorkBehind && !_isShared)
+            _leftovers.Watch([_service!, .. scope is null ? [] : definition.ListOwnObjects(scope)]);
+
+        _service = null;
     }
 
     private void RequestStop()
@@ -161,7 +176,13 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
             {
                 if (IsStopping || token.IsCancellationRequested)
                     throw new OperationCanceledException(token);
-                WasCalled |= phase != ServicePhase.Create;
+                // The creation is not watched, because it may also create singletons that have their own timers.
+                if (phase != ServicePhase.Create)
+                {
+                    WasCalled = true;
+                    _leftovers.WatchContext();
+                }
+
                 term.Leadership.PoolUsage.Track();
                 await call();
             }));
@@ -199,9 +220,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
 
     private void OnEndUnobservable()
     {
-        HasUnobservableEnd = true;
+        MayLeaveWorkBehind = definition.StartsOncePerProcess is null;
         OnChanged?.Invoke();
-        if (definition.StartsOncePerProcess is null)
+        if (MayLeaveWorkBehind)
             ServiceLog.ReturnedUndeclared(term.Logger, term.Context.Main.Election, definition.Name);
     }
 

@@ -11,10 +11,10 @@ internal static partial class ServiceLog
         "Election '{Election}': service '{Job}' has ended and {Cause}, so the host stops with exit code 1")]
     public static partial void ServiceSpent(ILogger logger, string election, string job, string cause);
 
-    [LoggerMessage(165, LogLevel.Warning,
-        "Election '{Election}': service '{Job}' has no running ExecuteAsync, so the end of its work cannot be seen, " +
-        "and a deployed process exits when the service is stopped. If it ends every timer, subscription and task " +
-        "that it has started, add it with 'options => options.StartsOncePerProcess = false'")]
+    [LoggerMessage(165, LogLevel.Information,
+        "Election '{Election}': service '{Job}' has no running ExecuteAsync. When it is stopped, a deployed process " +
+        "exits if the service has left a timer, subscription or task behind. To decide that yourself, set " +
+        "StartsOncePerProcess")]
     public static partial void ReturnedUndeclared(ILogger logger, string election, string job);
 
     [LoggerMessage(StoppedApplicationId, LogLevel.Warning,

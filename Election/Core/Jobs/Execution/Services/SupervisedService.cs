@@ -71,8 +71,8 @@ internal sealed class SupervisedService : ActiveWork
 
     public ServiceInstance? Instance { get; private set; }
 
-    /// <summary>Whether the process would end if the current instance were stopped now.</summary>
-    public bool EndsProcess => Instance is { } instance && NeedsExit(instance);
+    /// <summary>Whether the process would certainly end if the current instance were stopped now.</summary>
+    public bool EndsProcess => Instance is not null && Definition.StartsOncePerProcess == true;
 
     /// <inheritdoc cref="ServicePlan.ChangesAt"/>
     public DueTime? ChangesAt => _plan.ChangesAt;
@@ -143,10 +143,16 @@ internal sealed class SupervisedService : ActiveWork
         var result = await ExecuteAsync(null, CreateLogScope(), async () =>
         {
             using var call = Term.Code.Enter($"'{Name}'", CodeKind.Loop, () => OnStoppingHost(instance));
-            // The exit begins before the call ends, which would let a handover release the lease.
-            using var whenEnded = new Undo(() => ExitIfNeeded(instance));
-            await instance.RunAsync(error => Report(error is null, error));
-            return null;
+            try
+            {
+                await instance.RunAsync(error => Report(error is null, error));
+                return null;
+            }
+            finally
+            {
+                // The exit begins before the call ends, which would let a handover release the lease.
+                await ExitIfNeededAsync(instance);
+            }
         });
         Report(false, result.Outcome == RunOutcome.Stopped ? null : result.Text ?? Error);
         return result;
@@ -160,19 +166,19 @@ internal sealed class SupervisedService : ActiveWork
         latest.ListBetween(_plan.Control.Pause).Any(missed => missed.IsPaused && missed.At >= returnedAt);
 
     /// <summary>A store inside the process is for tests and development, which an exit would only disrupt.</summary>
-    private bool NeedsExit(ServiceInstance instance) => Definition.StartsOncePerProcess ??
-        (instance.HasUnobservableEnd && !Term.Election.Lifetime.IsStoreInProcess);
+    private bool NeedsCheck(ServiceInstance? instance) =>
+        instance is { MayLeaveWorkBehind: true } && !Term.Election.Lifetime.IsStoreInProcess;
 
-    private void ExitIfNeeded(ServiceInstance instance)
+    private async Task ExitIfNeededAsync(ServiceInstance instance)
     {
-        if (!instance.WasCalled || !NeedsExit(instance))
-            return;
-
-        var startsOnce = Definition.StartsOncePerProcess == true;
-        var cause = startsOnce ? "can start only once per process" : "may have left work behind";
-        Term.Election.Lifetime.Exit(
-            $"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause), startsOnce);
+        if (instance.WasCalled && Definition.StartsOncePerProcess == true)
+            Exit("can start only once per process", retires: true);
+        else if (NeedsCheck(instance) && await instance.FindLeftoverAsync() is { } leftover)
+            Exit($"may have left work behind ({leftover} still exists)", retires: false);
     }
+
+    private void Exit(string cause, bool retires) => Term.Election.Lifetime.Exit(
+        $"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause), retires);
 
     /// <summary>
     /// Turns the exit into a failure if the service calls <c>StopApplication</c> because the election has stopped it.
@@ -233,7 +239,8 @@ internal sealed class SupervisedService : ActiveWork
     {
         // A partition records only its failures.
         var returnedAt = Term.Partition is null ? Instance?.ReturnedAt : null;
-        _journal.Update(_plan.Save() with { ReturnedAt = returnedAt, EndsProcess = EndsProcess });
+        var mayEndProcess = EndsProcess || NeedsCheck(Instance);
+        _journal.Update(_plan.Save() with { ReturnedAt = returnedAt, EndsProcess = mayEndProcess });
         if (_journal.SaveAsync(now.ToTimestamp(_plan.RestartAt, Term.Clock)) is { IsCompleted: false } saving)
             _saving = _saving.IsCompleted ? saving : Task.WhenAll(_saving, saving);
     }

@@ -42,7 +42,7 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ReturnedAt { get; init => field = JobState.NullIfImplausible(value); }
 
-    /// <summary>Whether the leader's process exits when this service, which is still running, is stopped.</summary>
+    /// <summary>Whether the leader's process may exit when this service, which is running, is stopped.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EndsProcess { get; init; }
 
