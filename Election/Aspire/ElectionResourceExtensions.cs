@@ -18,7 +18,8 @@ public static class ElectionResourceExtensions
     /// <summary>Configures the replicas of a project to elect a leader:
     /// <c>builder.AddProject&lt;Projects.Api&gt;("api").WithReplicas(3).WithElection("shop", redis)</c>.
     /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
-    /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations.</summary>
+    /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations. A replica whose
+    /// election has ended its process is restarted.</summary>
     /// <remarks>
     /// The project must register an election with the same name by calling <c>AddElection</c>. It needs neither an
     /// endpoint nor ASP.NET Core. Call this method once for each election of the project. In publish mode, it only adds
@@ -40,7 +41,8 @@ public static class ElectionResourceExtensions
     /// <summary>Configures the replicas of a resource, such as a .NET project, to elect a leader:
     /// <c>builder.AddDotnetProject("api", "../Api/Api.csproj").WithReplicas(3).WithElection("shop", redis)</c>.
     /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
-    /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations.</summary>
+    /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations. A replica whose
+    /// election has ended its process is restarted.</summary>
     /// <remarks>
     /// The application must register an election with the same name by calling <c>AddElection</c>. Call this method
     /// once for each of its elections. In publish mode, and for a container, which cannot reach the AppHost's loopback
@@ -84,6 +86,7 @@ public static class ElectionResourceExtensions
             elections,
             services.GetRequiredService<ResourceNotificationService>(),
             services.GetRequiredService<ResourceLoggerService>(),
+            ActivatorUtilities.CreateInstance<ReplicaRestarts>(services, TimeProvider.System),
             TimeProvider.System));
         return project
             .WithAnnotation(elections)

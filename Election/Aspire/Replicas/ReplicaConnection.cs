@@ -24,6 +24,9 @@ internal sealed class ReplicaConnection(string replica, EndPoint peer, MessageSo
 
     public EndPoint Peer => peer;
 
+    /// <summary>Whether the replica has reported <see cref="AppHostProtocol.EndedByElection"/>.</summary>
+    public bool IsEndedByElection { get; set; }
+
     /// <summary>Sends a request, and returns the response or null if there was none.</summary>
     public Task<string[]?> RequestAsync(string[] request, CancellationToken cancellationToken) =>
         ExchangeAsync<string[]>(request, async limit => await socket.ReceiveAsync(limit), cancellationToken);

@@ -9,6 +9,7 @@ internal sealed partial class WorkerRoles(
     ProjectElections elections,
     ResourceNotificationService notifications,
     ResourceLoggerService loggers,
+    ReplicaRestarts restarts,
     TimeProvider clock) : EarlyService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -38,6 +39,8 @@ internal sealed partial class WorkerRoles(
         foreach (var election in elections.All)
             elections[election.Name].Remove(id);
         await PublishAsync(id, [.. elections.All.Select(ReplicaStatus.None)]);
+        if (connection.IsEndedByElection)
+            _ = restarts.RestartAfterExitAsync(id, stoppingToken);
     }
 
     /// <summary>Returns the replica's status in each election, or null if the connection has closed.</summary>
@@ -55,7 +58,9 @@ internal sealed partial class WorkerRoles(
             pendingMigrations ??= work?.PendingMigrations;
             switch (await connection.RequestAsync([AppHostProtocol.Status, election.Name], stoppingToken))
             {
-                case [AppHostProtocol.Ok, var role, var text, var address, ..] when long.TryParse(text, out var term):
+                case [AppHostProtocol.Ok, var role, var text, var address, .. var flags]
+                    when long.TryParse(text, out var term):
+                    connection.IsEndedByElection |= flags is [AppHostProtocol.EndedByElection, ..];
                     var report = new ReplicaReport(project, connection, role, term, work)
                     {
                         Address = address,

@@ -9,7 +9,9 @@ AddElection("shop")
     .AddLeaderJob("report", JobSchedule.Cron("0 2 1 1 *"), (_, _) => WorkAsync("report"), JobRetry.Never)
     .AddLeaderJob("plain", JobSchedule.Manual, (_, token) => Task.Delay(Timeout.Infinite, token))
     .AddPartitionedJob("bill", JobSchedule.Manual, 4, (context, _) => WorkAsync($"bill-{context.Partition!.Key}"));
-AddElection(builder.Configuration["SecondElection"] ?? "mail");
+var mail = AddElection(builder.Configuration["SecondElection"] ?? "mail");
+if (File.Exists(Path.Combine(folder, "scheduler.enabled")))
+    mail.AddHostedService<Scheduler>(options => options.StartsOncePerProcess = true);
 
 await builder.Build().RunAsync();
 
@@ -20,3 +22,8 @@ ElectionBuilder AddElection(string name) =>
 Task WorkAsync(string name) => File.Exists(Path.Combine(folder, $"{name}.fails"))
     ? throw new IOException($"The <b>{name}</b> server is down.")
     : Task.CompletedTask;
+
+internal sealed class Scheduler : BackgroundService
+{
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.Delay(-1, stoppingToken);
+}

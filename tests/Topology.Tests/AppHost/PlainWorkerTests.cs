@@ -15,14 +15,7 @@ public sealed class PlainWorkerTests : IAsyncLifetime
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("election-plain-");
     private DistributedApplication application = null!;
 
-    public async ValueTask InitializeAsync()
-    {
-        using var timeout = new CancellationTokenSource(Wait.Startup);
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.PlainAppHost>(
-            [$"--Folder={folder.FullName}", "--ASPIRE_VERSION_CHECK_DISABLED=true"], timeout.Token);
-        application = await builder.BuildAsync(timeout.Token);
-        await application.StartAsync(timeout.Token);
-    }
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
@@ -33,6 +26,7 @@ public sealed class PlainWorkerTests : IAsyncLifetime
     [Fact]
     public async Task A_worker_without_endpoints_shows_its_roles_obeys_commands_and_reconnects_after_a_restart()
     {
+        await StartAsync();
         var first = await WaitForLeaderAsync("election");
         await WaitForLeaderAsync("election.mail");
         await Wait.UntilTrueAsync("the resource list shows the role beside the project's own URL", Wait.Startup, () =>
@@ -65,6 +59,32 @@ public sealed class PlainWorkerTests : IAsyncLifetime
                 : "it has a role or is running");
         await RunAsync(mail.Replica, KnownResourceCommands.StartCommand);
         await WaitForLeaderAsync("election.mail", after: mail.Term);
+    }
+
+    [Fact]
+    public async Task A_replica_whose_election_has_ended_its_process_is_restarted()
+    {
+        await File.WriteAllTextAsync(Path.Combine(folder.FullName, "scheduler.enabled"), "");
+        await StartAsync();
+        var leader = await WaitForLeaderAsync("election.mail");
+
+        for (var resignations = 0; resignations < 2; resignations++)
+        {
+            var (ended, process) = (leader.Replica, Property(leader.Replica, "executable.pid"));
+            await RunAsync(ended, "resign-mail");
+            leader = await WaitForLeaderAsync("election.mail", after: leader.Term);
+
+            Assert.NotEqual(process, Property(ended, "executable.pid"));
+        }
+    }
+
+    private async Task StartAsync()
+    {
+        using var timeout = new CancellationTokenSource(Wait.Startup);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.PlainAppHost>(
+            [$"--Folder={folder.FullName}", "--ASPIRE_VERSION_CHECK_DISABLED=true"], timeout.Token);
+        application = await builder.BuildAsync(timeout.Token);
+        await application.StartAsync(timeout.Token);
     }
 
     private async Task RunAsync(string replica, string command)

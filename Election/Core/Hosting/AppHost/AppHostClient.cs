@@ -20,6 +20,9 @@ internal sealed class AppHostClient(
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>The AppHost polls twice per second, and one that does not must not hold up an exit.</summary>
+    private static readonly TimeSpan MaxWaitForPoll = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private bool _hasStarted;
@@ -67,10 +70,15 @@ internal sealed class AppHostClient(
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
-        _stopping.Cancel();
-        return _running;
+        using var detached = CallerContext.Leave();
+        // The host may have been disposed, which leaves nothing to report.
+        if (!_stopping.IsCancellationRequested)
+            await commands.StopReported.CompletesWithinAsync(MaxWaitForPoll, clock, CancellationToken.None);
+
+        await _stopping.CancelAsync();
+        await _running;
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -18,6 +18,14 @@ internal sealed class AppHostCommands(IServiceProvider services)
     private const double PauseInLeaseDurations = 1.5;
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5);
 
+    private readonly TaskCompletionSource _exitReported = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the AppHost has been sent all that it needs to know about the host's stop.</summary>
+    public Task StopReported => IsEndedByElection ? _exitReported.Task : Task.CompletedTask;
+
+    private bool IsEndedByElection =>
+        services.GetRequiredService<Elections>().Candidates.Any(node => node.Context.Host.IsEndedByElection);
+
     /// <summary>Responds to a request of the <see cref="AppHostProtocol"/>.</summary>
     public async Task RespondAsync(MessageSocket appHost, string[] request, CancellationToken stopping)
     {
@@ -43,7 +51,11 @@ internal sealed class AppHostCommands(IServiceProvider services)
                 await appHost.SendAsync(await DispatchAsync(node, new(request[0], job, User)), stopping);
                 break;
             default:
-                await appHost.SendAsync(Execute(request), stopping);
+                var response = Execute(request);
+                await appHost.SendAsync(response, stopping);
+                if (response is [Ok, .., EndedByElection])
+                    _exitReported.TrySetResult();
+
                 break;
         }
     }
@@ -83,12 +95,13 @@ internal sealed class AppHostCommands(IServiceProvider services)
     private static string RoleText(Role role, bool isStandby) =>
         isStandby && role == Role.Observer ? StandbyRole : role.ToString().ToLowerInvariant();
 
-    private static string[] Describe(Candidate candidate)
+    private string[] Describe(Candidate candidate)
     {
         var snapshot = candidate.Snapshot();
         var address = snapshot.Members.FirstOrDefault(m => m.Id == snapshot.Id)?.Address;
         var term = snapshot.Term.ToString(CultureInfo.InvariantCulture);
-        return [Ok, RoleText(snapshot.Role, candidate.Standby), term, address ?? ""];
+        string[] status = [Ok, RoleText(snapshot.Role, candidate.Standby), term, address ?? ""];
+        return IsEndedByElection ? [.. status, EndedByElection] : status;
     }
 
     private static string[] Resign(Candidate candidate, Leadership leadership)

@@ -29,6 +29,9 @@ internal static class AppHostProtocol
     /// <summary>Requests the replica's role, term and address.</summary>
     public const string Status = "status";
 
+    /// <summary>Follows the address in a status if an election is ending the process, which needs a restart.</summary>
+    public const string EndedByElection = "ended-by-election";
+
     /// <summary>
     /// Requests a <see cref="WorkReport"/>, which follows <see cref="Ok"/> as a document. It has the rows only if the
     /// third field of the request is <see cref="WithRows"/>.
