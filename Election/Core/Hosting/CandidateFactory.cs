@@ -1,3 +1,4 @@
+using System.Reflection;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
@@ -49,6 +50,7 @@ internal static class CandidateFactory
                 DefaultDiagnostics.StartProviders(services);
                 services.GetService<AppHostClient>()?.Connect();
             },
+            IsUnderTest = () => IsUnderTest(services),
             ShutDownAsync = () => ShutDownAsync(services.GetRequiredService<IHost>(), candidate.Context),
         };
         var controller = candidate.Work;
@@ -62,6 +64,20 @@ internal static class CandidateFactory
         services.GetRequiredService<WarmUp>().Register(options);
         services.GetRequiredService<ConfigurationWatcher>().Watch(candidate, controller);
         return candidate;
+    }
+
+    /// <summary>
+    /// <c>TestServer</c> replaces the host's lifetime. <c>WebApplicationFactory</c> with Kestrel does not, but it names
+    /// the application after its own assembly, which is not the process's.
+    /// </summary>
+    private static bool IsUnderTest(IServiceProvider services)
+    {
+        if (services.GetService<IHostLifetime>()?.GetType().Namespace == "Microsoft.AspNetCore.TestHost")
+            return true;
+
+        var application = services.GetService<IHostEnvironment>()?.ApplicationName;
+        return application != Assembly.GetEntryAssembly()?.GetName().Name && AppDomain.CurrentDomain.GetAssemblies()
+            .Any(assembly => assembly.GetName().Name == "Microsoft.AspNetCore.Mvc.Testing");
     }
 
     private static async Task ShutDownAsync(IHost host, ElectionContext election)

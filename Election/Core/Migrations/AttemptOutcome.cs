@@ -7,7 +7,9 @@ internal closed record AttemptOutcome
     public sealed record Succeeded(MigrationState Reached) : AttemptOutcome;
 
     /// <summary>A step failed, or the migration lease was lost.</summary>
-    public sealed record Failed(string Error) : AttemptOutcome;
+    /// <param name="Error">The message for display.</param>
+    /// <param name="IsOutage">Whether a server was unavailable, so that the steps themselves may be correct.</param>
+    public sealed record Failed(string Error, bool IsOutage) : AttemptOutcome;
 
     /// <summary>The node entered standby before it ran a step.</summary>
     public sealed record Withdrawn : AttemptOutcome;

@@ -8,11 +8,11 @@ namespace AspireElection.Migrations;
 /// </summary>
 internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed need, WaitLog log)
 {
-    private const string Interrupted = "the migration lease was lost";
-
     private const string NoServicesYet =
         "No hosted service starts before the migrations have ended, so a step that waits for one or for the host " +
         "never ends. Move such a step to a Once job, or set " + nameof(ElectionOptions.WaitForMigrations) + " to false";
+
+    private static readonly AttemptOutcome.Failed Interrupted = new("the migration lease was lost", IsOutage: true);
 
     private readonly TaskCompletionSource<AttemptOutcome> _outcome =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -96,7 +96,7 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
         }
         finally
         {
-            _outcome.TrySetResult(new AttemptOutcome.Failed(Interrupted));
+            _outcome.TrySetResult(Interrupted);
         }
     }
 
@@ -109,8 +109,10 @@ internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed n
         var end = await job.RunAsync(RunReason.Schedule);
         if (end?.Outcome == RunOutcome.Done)
             _outcome.SetResult(new AttemptOutcome.Succeeded(MigrationState.Verified));
+        else if (end is { Text: { } error, Exception: var exception })
+            _outcome.SetResult(new AttemptOutcome.Failed(error, DatabaseOutage.IsShownBy(exception)));
         else
-            _outcome.SetResult(new AttemptOutcome.Failed(end?.Text ?? Interrupted));
+            _outcome.SetResult(Interrupted);
 
         // What a step has left behind must be canceled before the lease is released.
         await job.TokenCanceled;

@@ -77,7 +77,9 @@ internal sealed class Migrator
     /// <summary>Whether a migration attempt of this process has failed since its last success.</summary>
     public bool HasFailed => LastError is not null;
 
-    public string? LastError { get; private set; }
+    public string? LastError => LastFailure?.Error;
+
+    public AttemptOutcome.Failed? LastFailure { get; private set; }
 
     /// <summary>After <see cref="Verified"/>, completes when <see cref="Failure"/> includes any mismatch.</summary>
     public Task MismatchCheck { get; private set; } = Task.CompletedTask;
@@ -199,7 +201,7 @@ internal sealed class Migrator
                 if (reached == MigrationState.Pending)
                     continue;
 
-                LastError = null;
+                LastFailure = null;
                 if (reached == MigrationState.Migrated)
                 {
                     await _progress.MustVerify.WaitAsync(_stopping.Token);
@@ -248,7 +250,7 @@ internal sealed class Migrator
                 case AttemptOutcome.Withdrawn:
                     return MigrationState.Pending;
                 case AttemptOutcome.Failed failure:
-                    LastError = failure.Error;
+                    LastFailure = failure;
                     break;
             }
 

@@ -23,6 +23,9 @@ internal sealed class NodeHost(IHostApplicationLifetime? lifetime = null, TimeSp
     /// <summary>Stops and disposes the host, if the application has abandoned it.</summary>
     public Func<Task>? ShutDownAsync { get; init; }
 
+    /// <summary>Whether an integration test runs the host, and would wait for its start forever.</summary>
+    public Func<bool> IsUnderTest { get; init; } = static () => false;
+
     public bool Exists => lifetime is not null;
 
     /// <summary>Whether the host's start has begun. From then on, the host handles the signals.</summary>

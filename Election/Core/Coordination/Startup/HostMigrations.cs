@@ -22,11 +22,12 @@ internal static class HostMigrations
     /// <param name="startChecks">Fails if a server is unsuitable, in which case nothing may be migrated.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="InvalidOperationException">The migrations have no database, or fail in a test.</exception>
-    public static Task WaitAsync(Candidate candidate, Task login, Task startChecks, CancellationToken cancellationToken)
+    public static async Task WaitAsync(
+        Candidate candidate, Task login, Task startChecks, CancellationToken cancellationToken)
     {
         var store = StoreCapabilities.Of(candidate.Store);
         if (candidate.Context.Node.IsPassive || store.NeedsListener)
-            return Task.CompletedTask;
+            return;
 
         var workload = candidate.Work.Workload;
         // A test may replace the store that provides the database, because it needs none.
@@ -38,9 +39,21 @@ internal static class HostMigrations
         }
 
         if (workload.Migrator is not { State: not MigrationState.Verified } migrator)
-            return Task.CompletedTask;
+            return;
 
-        return new WaitLimit(candidate, migrator.Slot.Definition).RunAsync(MigrateAsync, cancellationToken);
+        try
+        {
+            await new WaitLimit(candidate, migrator.Slot.Definition).RunAsync(MigrateAsync, cancellationToken);
+        }
+        catch (OperationCanceledException exception) when (cancellationToken.IsCancellationRequested)
+        {
+            var lastError = migrator.LastError is { } error ? $" The last attempt failed: {error}" : null;
+            throw new OperationCanceledException(
+                $"The host's start was canceled while the migrations of election '{candidate.Election}' were " +
+                $"running. If HostOptions.StartupTimeout is set, it must exceed the longest migration.{lastError}",
+                exception,
+                cancellationToken);
+        }
 
         async Task MigrateAsync(CancellationToken token)
         {

@@ -10,11 +10,22 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class WaitLimit(Candidate node, WorkDefinition job)
 {
-    private static readonly TimeSpan MaxTimeToMigrate = TimeSpan.FromSeconds(20);
+    /// <summary>Allows for a few attempts, because not every error of a starting database shows an outage.</summary>
+    private static readonly TimeSpan MaxTimeOfFailures = TimeSpan.FromSeconds(20);
+
+    /// <summary>Allows for a server that a test has just started in a container.</summary>
+    private static readonly TimeSpan MaxTimeOfOutage = TimeSpan.FromMinutes(3);
+
     private static readonly TimeSpan MaxTimeWithoutLeader = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxTimeUntilStarting = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan MaxTimeUntilStarted = TimeSpan.FromSeconds(33);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly long _startedAt = node.Context.Clock.GetTimestamp();
+    private readonly bool _isUnderTest = node.Context.Host.IsPending && node.Context.Host.IsUnderTest();
+    private long? _failingSince;
+    private long? _outageSince;
+    private long? _leaderlessSince;
 
     private TimeProvider Clock => node.Context.Clock;
 
@@ -29,48 +40,68 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
 
     private bool AwaitsListener => Store.NeedsListener && Host.IsPending;
 
+    private bool IsInTest => Store.IsLedByTest || (Host.IsPending && _isUnderTest);
+
     private bool CannotBeLed => Store.IsLedByTest && Host.IsPending && node.Work.LeaderTerm is null;
 
     public async Task RunAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var waiting = wait(abandon.Token);
-        if (await WatchAsync(waiting) is { } reason)
+        while ((AwaitsListener || IsInTest) && !await waiting.CompletesWithinAsync(CheckInterval, Clock))
         {
-            await abandon.CancelAsync();
-            throw new InvalidOperationException(reason);
+            if ((CheckListener() ?? CheckMigrations() ?? CheckLeader()) is { } reason)
+            {
+                await abandon.CancelAsync();
+                throw new InvalidOperationException(reason);
+            }
         }
 
         await waiting;
     }
 
-    /// <summary>Returns why the wait must end, or null if it has ended or needs no limit.</summary>
-    private async Task<string?> WatchAsync(Task waiting)
+    private string? CheckListener()
     {
-        var startedAt = Clock.GetTimestamp();
-        var leaderlessSince = startedAt;
-        while ((AwaitsListener || Store.IsLedByTest) && !await waiting.CompletesWithinAsync(CheckInterval, Clock))
-        {
-            var elapsed = Clock.GetElapsedTime(startedAt);
-            // The application may be starting the host while it waits for a job.
-            if (AwaitsListener && elapsed >= (Host.HasBegunToStart ? MaxTimeUntilStarted : MaxTimeUntilStarting))
-                return $"Election '{node.Election}' uses the {node.Store.Kind} store, which cannot elect until the " +
-                    $"host listens. Call {nameof(Candidate.WaitForJobAsync)} after 'await app.StartAsync()', and " +
-                    "then 'await app.WaitForShutdownAsync()'.";
+        // The application may be starting the host while it waits for a job.
+        var limit = Host.HasBegunToStart ? MaxTimeUntilStarted : MaxTimeUntilStarting;
+        if (!AwaitsListener || Clock.GetElapsedTime(_startedAt) < limit)
+            return null;
 
-            var error = AwaitsMigrations && Store.IsLedByTest ? Migrator!.LastError : null;
-            if (error is not null && elapsed >= MaxTimeToMigrate)
-                return $"The migrations of election '{node.Election}' failed: {error}";
+        return $"Election '{node.Election}' uses the {node.Store.Kind} store, which cannot elect until the host " +
+            $"listens. Call {nameof(Candidate.WaitForJobAsync)} after 'await app.StartAsync()', and then " +
+            "'await app.WaitForShutdownAsync()'.";
+    }
 
-            if (AwaitsMigrations || !CannotBeLed)
-                leaderlessSince = Clock.GetTimestamp();
+    private string? CheckMigrations()
+    {
+        if (!IsInTest || !AwaitsMigrations)
+            return null;
 
-            if (Clock.GetElapsedTime(leaderlessSince) >= MaxTimeWithoutLeader)
-                return $"The job '{job.Name}' of election '{node.Election}' is awaited before the host has started, " +
-                    "but no node leads until the test calls LeadAsync. Skip the wait in tests " +
-                    "through an application setting.";
-        }
+        var failure = Migrator!.LastFailure;
+        var error = failure?.Error ?? node.StoreError;
+        // A test that has replaced its store starts no server.
+        var isFailing = failure is not null && (!failure.IsOutage || Store.IsLedByTest);
+        var failingFor = Measure(isFailing || _failingSince is not null, ref _failingSince);
+        var hasKeptFailing = isFailing && failingFor >= MaxTimeOfFailures;
+        var hasLongOutage = Measure(error is not null, ref _outageSince) >= MaxTimeOfOutage;
+        // The attempt that is running may succeed.
+        var mustEnd = (hasKeptFailing || hasLongOutage) && !Migrator.Slot.IsBusy;
+        return mustEnd ? $"The migrations of election '{node.Election}' failed: {error}" : null;
+    }
 
-        return null;
+    private string? CheckLeader()
+    {
+        if (Measure(CannotBeLed && !AwaitsMigrations, ref _leaderlessSince) < MaxTimeWithoutLeader)
+            return null;
+
+        return $"The job '{job.Name}' of election '{node.Election}' is awaited before the host has started, but no " +
+            "node leads until the test calls LeadAsync. Skip the wait in tests through an application setting.";
+    }
+
+    /// <summary>Returns for how long a condition has held without interruption.</summary>
+    private TimeSpan Measure(bool holds, ref long? since)
+    {
+        since = holds ? since ?? Clock.GetTimestamp() : null;
+        return since is { } start ? Clock.GetElapsedTime(start) : TimeSpan.Zero;
     }
 }

@@ -10,5 +10,5 @@ public sealed class HostHistoriesTests
 
     [Fact]
     public void A_history_of_hosts_replays_identically() =>
-        Seeds.Run(3, seed => Assert.Equal(HostHistory.Run(seed).Hash, HostHistory.Run(seed).Hash));
+        Seeds.Run(3, seed => Assert.Equal(HostHistory.Run(seed), HostHistory.Run(seed)));
 }

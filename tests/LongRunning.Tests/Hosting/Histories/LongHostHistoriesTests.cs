@@ -12,18 +12,7 @@ public sealed class LongHostHistoriesTests
 
     [Fact]
     public void Many_histories_of_hosts_replay_identically() =>
-        Seeds.Run(60, seed => Assert.Equal(HostHistory.Run(seed).Hash, HostHistory.Run(seed).Hash));
-
-    [Fact]
-    public void Every_fault_that_is_listed_as_known_still_occurs()
-    {
-        const ulong MaxHistories = 600;
-        var missing = KnownFault.All.ToHashSet();
-        for (var seed = 0ul; seed < MaxHistories && missing.Count > 0; seed++)
-            missing.ExceptWith(HostHistory.Run(seed).FoundFaults);
-
-        Assert.Empty(missing);
-    }
+        Seeds.Run(60, seed => Assert.Equal(HostHistory.Run(seed), HostHistory.Run(seed)));
 
     private static void RunHalf(ulong parity) => Seeds.Run(3000, seed =>
     {

@@ -70,9 +70,17 @@ internal static class HostMutants
             "a script deploys although the migrations have not ended",
             new Edit(Waits, "Context.Runtime.Process.ExitCode = signalExitCode;", ";"))),
         new(HostPromises.NoExitIsUnasked, new(
-            "every undeclared service ends the process",
+            "a service that has finished ends the process",
             "a handover restarts a correct application",
-            new Edit(SupervisedService, "(instance.HasUnobservableEnd &&", "(true &&"))),
+            new Edit(SupervisedService, "await instance.FindLeftoverAsync() is", "Name is"))),
+        new(HostPromises.StoppedServicesEnd, new(
+            "a service that has returned is trusted",
+            "its timer works beside the successor forever",
+            new Edit(SupervisedService, "instance is { MayLeaveWorkBehind: true }", "false"))),
+        new(HostPromises.BrokenMigrationsFailTests, new(
+            "a test server is not recognized",
+            "the test hangs, and shows no error",
+            new Edit("Core/Hosting/CandidateFactory.cs", "IsUnderTest = () => IsUnderTest(services),", ""))),
         new(HostPromises.NoExitIsUnasked, new(
             "work hangs after the drain limit",
             "a slow cleanup ends the process",

@@ -15,7 +15,6 @@ internal sealed class Deployment : IDisposable
 
     private readonly PrivatePoolQueue _pool = new();
     private readonly List<HostProcess> _processes = [];
-    private readonly HashSet<KnownFault> _knownFaults = [];
     private readonly SeededRandom _restarts;
 
     public Deployment(ulong seed, SeededRandom random)
@@ -67,8 +66,6 @@ internal sealed class Deployment : IDisposable
 
     public List<HostProcess> Alive => _processes.FindAll(process => process.IsAlive);
 
-    public IReadOnlySet<KnownFault> FoundFaults => _knownFaults;
-
     public long Now => History.Time.Now;
 
     public static long Ticks(double seconds) => TimeSpan.FromSeconds(seconds).Ticks;
@@ -94,18 +91,7 @@ internal sealed class Deployment : IDisposable
             After(_restarts.Pick(0.5, 3, 20), process.Node.Start);
     }
 
-    /// <summary>Ends the history, unless the violation has a cause that is listed as known.</summary>
-    public void Fail(string promise, string message, KnownFault? cause = null)
-    {
-        if (cause is null || !KnownFault.All.Contains(cause))
-        {
-            History.Fail(promise, message);
-            return;
-        }
-
-        Note($"a known fault: {message}");
-        _knownFaults.Add(cause);
-    }
+    public void Fail(string promise, string message) => History.Fail(promise, message);
 
     /// <summary>Throws with the last events if a promise is violated.</summary>
     public void Run(double seconds)

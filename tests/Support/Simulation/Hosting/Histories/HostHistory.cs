@@ -3,11 +3,6 @@ using AspireElection.Tests.Histories;
 
 namespace AspireElection.Tests.Hosting.Histories;
 
-/// <summary>What a history of hosts has done without violating a promise in an unknown way.</summary>
-/// <param name="Hash">A hash of all events.</param>
-/// <param name="FoundFaults">The known faults that have occurred.</param>
-internal sealed record HostHistoryResult(ulong Hash, IReadOnlySet<KnownFault> FoundFaults);
-
 /// <summary>
 /// Generic hosts with default options during deployments, signals, commands and outages. Times are in seconds.
 /// </summary>
@@ -19,8 +14,8 @@ internal static class HostHistory
     /// <summary>Only without an outage must work never overlap, so many histories have none.</summary>
     private const double ShareWithFaults = 0.5;
 
-    /// <summary>Throws if a promise is violated.</summary>
-    public static HostHistoryResult Run(ulong seed)
+    /// <summary>Returns a hash of all events, and throws if a promise is violated.</summary>
+    public static ulong Run(ulong seed)
     {
         var random = new SeededRandom(seed).Fork(700);
         using var deployment = new Deployment(seed, random);
@@ -34,7 +29,7 @@ internal static class HostHistory
         deployment.Run(Math.Max(Length, TimeSpan.FromTicks(deployment.Faults.LastEndsAt).TotalSeconds) + 1);
         deployment.Note("the faults have ended");
         new HostRecovery(deployment).Check();
-        return new HostHistoryResult(deployment.History.Log.Hash, deployment.FoundFaults);
+        return deployment.History.Log.Hash;
     }
 
     private static void ScheduleDeployments(Deployment deployment, SeededRandom random)

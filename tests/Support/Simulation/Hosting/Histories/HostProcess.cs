@@ -72,7 +72,7 @@ internal sealed class HostProcess
         };
         _lifetime = _host.Services.GetRequiredService<IHostApplicationLifetime>();
         _lifetime.ApplicationStopping.Register(() => OnStopRequested(StopCause.Library));
-        _lifetime.ApplicationStopped.Register(() => HostStoppedAt = Now);
+        _lifetime.ApplicationStopped.Register(() => HasHostStopped = true);
     }
 
     public Node Node { get; }
@@ -94,14 +94,14 @@ internal sealed class HostProcess
 
     public bool IsServerStopping { get; set; }
 
-    /// <summary>When the last <c>StoppedAsync</c> returned, or null.</summary>
-    public long? HostStoppedAt { get; private set; }
+    /// <summary>Whether the last <c>StoppedAsync</c> has returned.</summary>
+    public bool HasHostStopped { get; private set; }
 
     public bool HasRunFinallyBlock { get; private set; }
 
-    public bool WasWaitInterrupted { get; private set; }
+    public bool HasMetDatabaseOutage { get; set; }
 
-    public bool HasStoppedFinishedService { get; set; }
+    public bool WasWaitInterrupted { get; private set; }
 
     /// <summary>When a migration step that can never succeed first failed, or null.</summary>
     public long? MigrationBrokeAt { get; private set; }
@@ -165,7 +165,8 @@ internal sealed class HostProcess
         _deployment.Work.OnBeginning(execution);
         _executions.Add(execution);
         stoppingToken.Register(execution.OnStopRequested);
-        _candidate?.Leadership?.Resigning.Register(() => execution.TermEndedAt = Now);
+        // A callback that captured the execution context would count as something that a service has left behind.
+        _candidate?.Leadership?.Resigning.UnsafeRegister(_ => execution.TermEndedAt = Now, null);
         return execution;
     }
 

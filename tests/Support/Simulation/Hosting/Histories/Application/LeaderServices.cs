@@ -29,12 +29,6 @@ internal sealed class LoopService(HostProcess process, ServicePlan plan) : Backg
 
 internal sealed class FinishedService(HostProcess process, ServicePlan plan) : BackgroundService
 {
-    public override Task StopAsync(CancellationToken cancellationToken)
-    {
-        process.HasStoppedFinishedService = true;
-        return base.StopAsync(cancellationToken);
-    }
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var execution = process.Begin(plan.Name, WorkKind.Loop, stoppingToken);

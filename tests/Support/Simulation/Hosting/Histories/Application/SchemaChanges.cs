@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
@@ -47,7 +48,10 @@ internal sealed class SchemaChanges(HostProcess process, ModelDatabase database,
         }
 
         if (random.NextBool(database.FailureRate))
-            throw new IOException("The database is starting up.");
+        {
+            process.HasMetDatabaseOutage = true;
+            throw new IOException("The database is starting.", new SocketException((int)SocketError.ConnectionRefused));
+        }
 
         if (process.IsAlive)
             database.Apply(change);

@@ -30,6 +30,9 @@ internal sealed class ExitChecks(Deployment deployment)
     /// <summary>Leaves time for a few attempts, because a database may still be starting.</summary>
     private static readonly TimeSpan TestLimit = TimeSpan.FromMinutes(1);
 
+    /// <summary>An attempt that an outage interrupts does not show that the migration is broken.</summary>
+    private static readonly TimeSpan TestLimitInOutage = TestLimit + TimeSpan.FromMinutes(3);
+
     private readonly Dictionary<HostProcess, long> _busyAt = [];
 
     /// <summary>Called at short intervals for each process that is alive.</summary>
@@ -47,8 +50,7 @@ internal sealed class ExitChecks(Deployment deployment)
         if (process.Stop!.Cause != StopCause.Library || process.Executions.Any(NeedsExit))
             return;
 
-        var cause = process.HasStoppedFinishedService ? KnownFault.FinishedServiceEndsProcess : null;
-        deployment.Fail(HostPromises.NoExitIsUnasked, $"the library ends {process}, whose work has ended", cause);
+        deployment.Fail(HostPromises.NoExitIsUnasked, $"the library ends {process}, whose work has ended");
     }
 
     public void OnEnding(HostProcess process, Ending ending, Exception? exception)
@@ -124,7 +126,7 @@ internal sealed class ExitChecks(Deployment deployment)
     private bool IsBusy(HostProcess process) =>
         process.Phase == MainPhase.Preparing ||
         process.IsServerStopping ||
-        (process.HostStoppedAt is not null && deployment.Application.HasLingeringService) ||
+        (process.HasHostStopped && deployment.Application.HasLingeringService) ||
         process.Executions.Any(execution => execution.IsRunning && execution.Kind != WorkKind.LeftBehind);
 
     private void FailAndKill(HostProcess process, string problem)
@@ -155,11 +157,13 @@ internal sealed class ExitChecks(Deployment deployment)
 
     private void CheckTest(HostProcess process, long brokeAt)
     {
-        if (deployment.Faults.GetRunningTime(process, brokeAt) <= TestLimit)
+        var faults = deployment.Faults;
+        var isDisturbed = faults.HaveDisturbed(process, brokeAt) || faults.HaveLostLeases(brokeAt) ||
+            process.HasMetDatabaseOutage;
+        if (faults.GetRunningTime(process, brokeAt) <= (isDisturbed ? TestLimitInOutage : TestLimit))
             return;
 
-        var message = $"the test on {process} still waits for its start";
-        deployment.Fail(HostPromises.BrokenMigrationsFailTests, message, KnownFault.BrokenMigrationHangsTest);
+        deployment.Fail(HostPromises.BrokenMigrationsFailTests, $"the test on {process} still waits for its start");
         deployment.Kill(process);
     }
 }
