@@ -30,6 +30,24 @@ public sealed class RecordRequestTests
     });
 
     [Fact]
+    public void A_renewal_that_meets_a_new_waiter_does_not_wait_behind_the_polls() => RecordWorld.Run(async world =>
+    {
+        var a = world.Start("a");
+        var term = await a.AcquireAsync();
+        _ = world.Start("b").AcquireAsync();
+        await world.DelayAsync(0.1);
+        var pacedFrom = world.Seconds;
+        while (world.Seconds == pacedFrom)
+            await a.Store.ListAsync(RecordWorld.Election, default);
+
+        var sentAt = world.Seconds;
+        var result = await a.RenewAsync(term);
+
+        Assert.Equal(["b"], world.Queue);
+        Assert.Equal((RenewAnswer.Renewed, sentAt), (result, world.Seconds));
+    });
+
+    [Fact]
     public void An_append_whose_request_is_lost_fails() => RecordWorld.Run(async world =>
     {
         var a = world.Start("a");

@@ -110,7 +110,8 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
         }
 
         // A driver that repeats a request after losing the response conflicts with its own first attempt.
-        var current = await ReadAsync(timeout);
+        var isLeaderWaiting = isOwner && content is LeaseContent && !IsPartition;
+        var current = await (isLeaderWaiting ? ReadUnpacedAsync(timeout) : ReadAsync(timeout));
         return new(current.WriteId == envelope.WriteId, current);
     }
 
@@ -152,6 +153,14 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     /// <summary>Ledgers can be too large to combine, and an adapter creates records one at a time.</summary>
     private bool IsCombined(RecordView<T> basis) =>
         IsPartition && basis is { Content: LeaseContent, Version: not null };
+
+    /// <summary>Behind the polls, each candidate that joins the queue would delay a renewal by one batch.</summary>
+    private async Task<RecordView<T>> ReadUnpacedAsync(TimeSpan timeout)
+    {
+        var before = _latest;
+        var stored = await client.SendReadAsync([_key], timeout);
+        return Cache(before, Parse(stored.GetValueOrDefault(_key)));
+    }
 
     private async Task<RecordView<T>?> TryReadAsync(TimeSpan timeout)
     {
