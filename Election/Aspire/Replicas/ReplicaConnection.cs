@@ -24,7 +24,7 @@ internal sealed class ReplicaConnection(string replica, EndPoint peer, MessageSo
 
     public EndPoint Peer => peer;
 
-    /// <summary>Whether the replica has reported <see cref="AppHostProtocol.EndedByElection"/>.</summary>
+    /// <summary>Whether the latest status had <see cref="AppHostProtocol.EndedByElection"/>.</summary>
     public bool IsEndedByElection { get; set; }
 
     /// <summary>Sends a request, and returns the response or null if there was none.</summary>

@@ -24,7 +24,7 @@ internal sealed partial class ReplicaRestarts(
 
     private readonly ConcurrentDictionary<string, (long At, TimeSpan Delay)> _lastRestarts = new();
 
-    /// <summary>Waits until the process of a replica has exited, and starts another. Never fails.</summary>
+    /// <summary>Waits until the process of a replica has exited, and starts another.</summary>
     public async Task RestartAfterExitAsync(string replica, CancellationToken stopping)
     {
         using var timeout = new CancellationTokenSource(MaxTimeToExit, clock);

@@ -60,7 +60,7 @@ internal sealed partial class WorkerRoles(
             {
                 case [AppHostProtocol.Ok, var role, var text, var address, .. var flags]
                     when long.TryParse(text, out var term):
-                    connection.IsEndedByElection |= flags is [AppHostProtocol.EndedByElection, ..];
+                    connection.IsEndedByElection = flags is [AppHostProtocol.EndedByElection, ..];
                     var report = new ReplicaReport(project, connection, role, term, work)
                     {
                         Address = address,

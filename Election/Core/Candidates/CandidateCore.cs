@@ -7,8 +7,8 @@ namespace AspireElection;
 
 /// <summary>
 /// The election part of a <see cref="Candidate"/>, which migrations and partitions also use for their leases. It
-/// creates the loops, and starts and stops them in the order that safety requires when its <see cref="Lifetime"/> says
-/// so.
+/// creates the loops, and starts and stops them in the order that safety requires, as directed by its
+/// <see cref="Lifetime"/>.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle to free.")]
 internal sealed class CandidateCore

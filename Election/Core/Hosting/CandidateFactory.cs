@@ -1,4 +1,3 @@
-using System.Reflection;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
@@ -67,17 +66,18 @@ internal static class CandidateFactory
     }
 
     /// <summary>
-    /// <c>TestServer</c> replaces the host's lifetime. <c>WebApplicationFactory</c> with Kestrel does not, but it names
-    /// the application after its own assembly, which is not the process's.
+    /// Whether this is a web application in a process that has loaded <c>TestServer</c> or
+    /// <c>WebApplicationFactory</c>. The factory leaves no trace in the host if it uses Kestrel.
     /// </summary>
     private static bool IsUnderTest(IServiceProvider services)
     {
-        if (services.GetService<IHostLifetime>()?.GetType().Namespace == "Microsoft.AspNetCore.TestHost")
-            return true;
+        var server = Type.GetType(
+            "Microsoft.AspNetCore.Hosting.Server.IServer, Microsoft.AspNetCore.Hosting.Server.Abstractions");
+        if (server is null || services.GetService<IServiceProviderIsService>()?.IsService(server) != true)
+            return false;
 
-        var application = services.GetService<IHostEnvironment>()?.ApplicationName;
-        return application != Assembly.GetEntryAssembly()?.GetName().Name && AppDomain.CurrentDomain.GetAssemblies()
-            .Any(assembly => assembly.GetName().Name == "Microsoft.AspNetCore.Mvc.Testing");
+        return AppDomain.CurrentDomain.GetAssemblies().Any(assembly =>
+            assembly.GetName().Name is "Microsoft.AspNetCore.TestHost" or "Microsoft.AspNetCore.Mvc.Testing");
     }
 
     private static async Task ShutDownAsync(IHost host, ElectionContext election)
@@ -86,6 +86,8 @@ internal static class CandidateFactory
         // The host logs what its services throw.
         if (election.Host is { HasStarted: true, Stopping.IsCompleted: false })
             await Task.WhenAny(host.StopAsync(timeout.Token));
+        else if (election.Host.HasStarted)
+            await election.Host.Stopped.CompletesWithinAsync(election.Host.ShutdownLimit, election.Clock);
 
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().CompletesWithinAsync(MaxDisposalTime, election.Clock);
     }

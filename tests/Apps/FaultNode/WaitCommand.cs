@@ -13,6 +13,7 @@ internal static class WaitCommand
     public const string BeforeStart = "before-start";
     public const string AfterStart = "after-start";
     public const string CatchAndRun = "catch-and-run";
+    public const string CatchAndReturn = "catch-and-return";
     public const string CatchAndShutDown = "catch-and-shut-down";
 
     public const string Waiting = "the wait has begun";
@@ -36,10 +37,12 @@ internal static class WaitCommand
                 await host.StartAsync();
 
             if (main != Run)
-                await WaitAsync(host, catches: main is CatchAndRun or CatchAndShutDown);
+                await WaitAsync(host, catches: main is CatchAndRun or CatchAndReturn or CatchAndShutDown);
 
-            await (startsFirst ? host.WaitForShutdownAsync() : host.RunAsync());
-            return 0;
+            if (main != CatchAndReturn)
+                await (startsFirst ? host.WaitForShutdownAsync() : host.RunAsync());
+
+            return Environment.ExitCode;
         }
         finally
         {

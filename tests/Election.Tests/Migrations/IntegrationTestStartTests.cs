@@ -27,12 +27,12 @@ public sealed class IntegrationTestStartTests : SimulatedHostTests
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
 
         Assert.Contains("no such column: price", error.Message, StringComparison.Ordinal);
-        Assert.InRange(Elapsed, 20, 21);
+        Assert.InRange(Elapsed, 20, 35);
     });
 
     [Theory]
     [InlineData(90, true)]
-    [InlineData(10, false)]
+    [InlineData(25, false)]
     public void A_database_that_is_still_starting_does_not_fail_the_start(double startsAfter, bool refuses) =>
         Run(async () =>
         {

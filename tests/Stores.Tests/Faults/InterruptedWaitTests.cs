@@ -15,6 +15,7 @@ public sealed class InterruptedWaitTests
     [InlineData(WaitCommand.AfterStart, Signal.Terminate, 143, true)]
     [InlineData(WaitCommand.AfterStart, Signal.Interrupt, 130, true)]
     [InlineData(WaitCommand.CatchAndRun, Signal.Terminate, 143, false)]
+    [InlineData(WaitCommand.CatchAndReturn, Signal.Terminate, 143, false)]
     [InlineData(WaitCommand.CatchAndShutDown, Signal.Terminate, 0, true)]
     public async Task A_signal_ends_the_wait_and_the_process_exits_in_order_without_a_stack_trace(
         string main, int signal, int exitCode, bool hasStarted)

@@ -53,10 +53,9 @@ public sealed class CleanServiceTests(PostgresServer postgres, RedisServer redis
         AssertRestartsAsync<ShopContext>(
             isInjected, services => services.AddDbContextPool<ShopContext>(Use), QueryAsync);
 
-    /// <summary>A multiplexer keeps the context of the code that connects it, so it must be injected.</summary>
-    [Fact]
-    public Task A_service_that_has_used_Redis_restarts_in_place() => AssertRestartsAsync<IDatabase>(
-        isInjected: true,
+    [Theory, MemberData(nameof(IsInjected))]
+    public Task A_service_that_has_used_Redis_restarts_in_place(bool isInjected) => AssertRestartsAsync<IDatabase>(
+        isInjected,
         services => services
             .AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(redis.ConnectionString))
             .AddScoped(provider => provider.GetRequiredService<IConnectionMultiplexer>().GetDatabase()),

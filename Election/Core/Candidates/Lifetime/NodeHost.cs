@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection;
 
-/// <summary>Records how far the host of an election is. The election's migrations and partitions share it.</summary>
+/// <summary>Tracks the start and shutdown of an election's host. Its migrations and partitions share it.</summary>
 /// <param name="lifetime">The host's lifetime, or null if the candidate has no host.</param>
 /// <param name="shutdownTimeout">The host's <see cref="HostOptions.ShutdownTimeout"/>.</param>
 internal sealed class NodeHost(IHostApplicationLifetime? lifetime = null, TimeSpan? shutdownTimeout = null)

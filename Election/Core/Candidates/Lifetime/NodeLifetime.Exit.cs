@@ -101,6 +101,7 @@ internal sealed partial class NodeLifetime
         }
         else
         {
+            Host.IsEndedByElection = false;
             ReportGivingUp(work, "the host has not begun to stop");
         }
 

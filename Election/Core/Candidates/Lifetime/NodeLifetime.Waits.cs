@@ -19,15 +19,17 @@ internal sealed partial class NodeLifetime
         using var quit = HandleSignal(PosixSignal.SIGQUIT, exitCode: 131);
         using var early = BeginEarlyWait();
         using var nodeStops = Context.Threads.Isolate(candidate.Stopping);
-        using var hostStops = Context.Threads.Isolate(Host.ApplicationStopping);
+        using var hostStops = new CancellationTokenSource(Timeout.InfiniteTimeSpan, Context.Clock);
+        using var whenHostStops = Host.ApplicationStopping.UnsafeRegister(_ => hostStops.CancelAfter(GetGrace()), null);
         using var end =
             CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, nodeStops.Token, hostStops.Token);
+        // Ahead of the host, nothing else would stop what the wait starts, or the application that continues after it.
+        var abandoned = early is null ? default : Host.ApplicationStopping;
         try
         {
+            abandoned.ThrowIfCancellationRequested();
             await wait(end.Token);
-            // The application would otherwise continue although a signal that nothing else handles has arrived.
-            if (early is not null)
-                Host.ApplicationStopping.ThrowIfCancellationRequested();
+            abandoned.ThrowIfCancellationRequested();
         }
         catch (OperationCanceledException) when (Host.IsStopRequested)
         {
@@ -58,6 +60,10 @@ internal sealed partial class NodeLifetime
         Context.Runtime.Process.HandleCrash(OnCrashAsync);
         return new InterruptedException(isHostStart, cancellationToken);
     }
+
+    /// <summary>A job may stop its host as its last action, and a wait for it must still see its success.</summary>
+    private TimeSpan GetGrace() =>
+        OwnCaller is { Kind: not CodeKind.Loop } ? Context.Times.DrainLimit + Context.Times.RetryPeriod : TimeSpan.Zero;
 
     private async Task StopWithoutHostAsync()
     {
@@ -91,6 +97,8 @@ internal sealed partial class NodeLifetime
             return Task.CompletedTask;
 
         signal.Cancel = true;
+        // The application may catch the interruption, and return.
+        Context.Runtime.Process.ExitCode = exitCode;
         Context.Runtime.Process.HandleCrash(OnCrashAsync);
         Host.StopApplication();
         // If its console is closed, Windows ends the process when the handler returns.

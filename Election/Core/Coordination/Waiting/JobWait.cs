@@ -239,8 +239,8 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         if (HasFailedHere && WouldExit(leader, entries))
         {
             WithdrawRequest();
-            return $"{Describe(record)}; this node does not request the leadership again, because a handover ends " +
-                $"the process of {leader.NodeId}";
+            return $"{Describe(record)}; this node does not request the leadership again, because a handover may " +
+                $"end the process of {leader.NodeId}";
         }
 
         if (Clock.GetTimestamp() < _nextRequestAt)

@@ -22,8 +22,8 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly long _startedAt = node.Context.Clock.GetTimestamp();
-    private readonly bool _isUnderTest = node.Context.Host.IsPending && node.Context.Host.IsUnderTest();
-    private long? _failingSince;
+    private bool? _isUnderTest;
+    private long? _firstFailedAt;
     private long? _outageSince;
     private long? _leaderlessSince;
 
@@ -38,9 +38,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
     private bool AwaitsMigrations =>
         Migrator is { } migrator && (job == migrator.Slot.Definition || migrator.State == MigrationState.Pending);
 
-    private bool AwaitsListener => Store.NeedsListener && Host.IsPending;
-
-    private bool IsInTest => Store.IsLedByTest || (Host.IsPending && _isUnderTest);
+    private bool IsInTest => Store.IsLedByTest || (Host.IsPending && (_isUnderTest ??= Host.IsUnderTest()));
 
     private bool CannotBeLed => Store.IsLedByTest && Host.IsPending && node.Work.LeaderTerm is null;
 
@@ -48,7 +46,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var waiting = wait(abandon.Token);
-        while ((AwaitsListener || IsInTest) && !await waiting.CompletesWithinAsync(CheckInterval, Clock))
+        while ((Host.IsPending || Store.IsLedByTest) && !await waiting.CompletesWithinAsync(CheckInterval, Clock))
         {
             if ((CheckListener() ?? CheckMigrations() ?? CheckLeader()) is { } reason)
             {
@@ -64,7 +62,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
     {
         // The application may be starting the host while it waits for a job.
         var limit = Host.HasBegunToStart ? MaxTimeUntilStarted : MaxTimeUntilStarting;
-        if (!AwaitsListener || Clock.GetElapsedTime(_startedAt) < limit)
+        if (!Store.NeedsListener || !Host.IsPending || Clock.GetElapsedTime(_startedAt) < limit)
             return null;
 
         return $"Election '{node.Election}' uses the {node.Store.Kind} store, which cannot elect until the host " +
@@ -74,18 +72,23 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
 
     private string? CheckMigrations()
     {
-        if (!IsInTest || !AwaitsMigrations)
+        if (!AwaitsMigrations)
             return null;
 
         var failure = Migrator!.LastFailure;
         var error = failure?.Error ?? node.StoreError;
         // A test that has replaced its store starts no server.
         var isFailing = failure is not null && (!failure.IsOutage || Store.IsLedByTest);
-        var failingFor = Measure(isFailing || _failingSince is not null, ref _failingSince);
-        var hasKeptFailing = isFailing && failingFor >= MaxTimeOfFailures;
-        var hasLongOutage = Measure(error is not null, ref _outageSince) >= MaxTimeOfOutage;
+        if (isFailing)
+            _firstFailedAt ??= Migrator.LastFailedAt;
+
+        // A real server may have started since the last attempt.
+        var failingUntil = Store.IsLedByTest ? Clock.GetTimestamp() : Migrator.LastFailedAt;
+        var hasKeptFailing =
+            isFailing && Clock.GetElapsedTime(_firstFailedAt!.Value, failingUntil) >= MaxTimeOfFailures;
         // The attempt that is running may succeed.
-        var mustEnd = (hasKeptFailing || hasLongOutage) && !Migrator.Slot.IsBusy;
+        var hasLongOutage = Measure(error is not null, ref _outageSince) >= MaxTimeOfOutage && !Migrator.Slot.IsBusy;
+        var mustEnd = (hasKeptFailing || hasLongOutage) && IsInTest;
         return mustEnd ? $"The migrations of election '{node.Election}' failed: {error}" : null;
     }
 

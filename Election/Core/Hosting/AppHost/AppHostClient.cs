@@ -20,7 +20,7 @@ internal sealed class AppHostClient(
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>The AppHost polls twice per second, and one that does not must not hold up an exit.</summary>
+    /// <summary>The AppHost polls twice per second, but an unresponsive one must not delay the exit.</summary>
     private static readonly TimeSpan MaxWaitForPoll = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stopping = new();

@@ -19,7 +19,9 @@ public sealed class LeftoverTests : ExitTests
         SubscribesScoped,
         SubscribesNestedScoped,
         SubscribesTransient,
+        SubscribesInOwnScope,
         StartsTask,
+        StartsTaskInConstructor,
         StartsTaskAsSingleton,
     }
 
@@ -65,6 +67,8 @@ public sealed class LeftoverTests : ExitTests
     [InlineData(Habit.SubscribesScoped, "a reference to its ScopedHandler")]
     [InlineData(Habit.SubscribesNestedScoped, "a reference to its NestedHandler")]
     [InlineData(Habit.SubscribesTransient, "a reference to its TransientHandler")]
+    [InlineData(Habit.SubscribesInOwnScope, "a reference to its NestedHandler")]
+    [InlineData(Habit.StartsTaskInConstructor, "a timer, task or thread that it has started")]
     [InlineData(Habit.StartsTask, "a timer, task or thread that it has started")]
     [InlineData(Habit.StartsTaskAsSingleton, "a timer, task or thread that it has started")]
     public void A_leftover_ends_the_process_before_the_successor_leads(Habit habit, string evidence) =>
@@ -79,6 +83,17 @@ public sealed class LeftoverTests : ExitTests
             Assert.Equal((false, 1), (follower.Node.IsLeader, Environment.ExitCode));
             AssertLogged(leader, $"{evidence} still exists");
         });
+
+    [Fact]
+    public void A_leftover_that_delays_a_deployment_is_named() => RunNodes(async () =>
+    {
+        var leader = await RunAsync("a", election => Add(election, Habit.Subscribes));
+
+        LifetimeOf(leader).StopApplication();
+        await Poll.UntilAsync(() => HasStopped(leader), "the host stops");
+
+        AssertLogged(leader, "(a reference to its Service still exists), so the lease is kept");
+    });
 
     private async Task UntilStartedAsync(int count)
     {
@@ -125,10 +140,10 @@ public sealed class LeftoverTests : ExitTests
     private sealed record ScopedHandler(NestedHandler Nested);
 
     private sealed class Service(
-        Bus bus, ScopedHandler scoped, TransientHandler transient, Client client, PooledClient pooled)
+        Bus bus, ScopedHandler scoped, TransientHandler transient, IServiceProvider services, PooledClient pooled)
         : BackgroundService
     {
-        private Task? _work;
+        private Task? _work = bus.Habit == Habit.StartsTaskInConstructor ? bus.ListenAsync() : null;
 
         // The base class would start the work on the thread pool, outside the simulation.
         public override Task? ExecuteTask => _work;
@@ -148,7 +163,9 @@ public sealed class LeftoverTests : ExitTests
                 Habit.SubscribesScoped => [scoped],
                 Habit.SubscribesNestedScoped => [scoped.Nested],
                 Habit.SubscribesTransient => [transient],
-                Habit.UsesSharedObjects => [client.Housekeeping, pooled],
+                Habit.SubscribesInOwnScope =>
+                    [services.CreateScope().ServiceProvider.GetRequiredService<ScopedHandler>().Nested],
+                Habit.UsesSharedObjects => [services.GetRequiredService<Client>().Housekeeping, pooled],
                 Habit.StartsTask or Habit.StartsTaskAsSingleton => [bus.ListenAsync()],
                 _ => [],
             });

@@ -1,4 +1,5 @@
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
@@ -59,6 +60,21 @@ public sealed class StoppedServiceTests : ExitTests
                 await World.Clock.PauseAsync(returns ? TimeSpan.FromSeconds(3) : Timeout.InfiniteTimeSpan, token);
             }
         });
+
+    [Fact]
+    public void A_wait_returns_if_its_job_stops_the_application_as_its_last_action() => RunNodes(async () =>
+    {
+        var replica = await Build("a", election => election.AddLeaderJob(
+            "import", JobSchedule.Once("v1"), async (context, _) =>
+            {
+                await DelayAsync(20);
+                context.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            })).StartAsync();
+
+        await replica.WaitForAsync("import");
+
+        Assert.Equal((true, 0), (IsStopping(replica), Environment.ExitCode));
+    });
 
     private void AddServiceThatStopsApplication(ElectionBuilder election) =>
         election.AddHostedService(services => new Worker(async token =>

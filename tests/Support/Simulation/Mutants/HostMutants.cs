@@ -64,7 +64,7 @@ internal static class HostMutants
         new(HostPromises.StopsEndInTime, new(
             "a wait after the start ignores a stop",
             "the process outlasts its signal",
-            new Edit(Waits, "Isolate(Host.ApplicationStopping)", "Isolate(default)"))),
+            new Edit(Waits, "hostStops.CancelAfter(GetGrace())", "GetGrace()"))),
         new(HostPromises.ExitCodesShowTheCause, new(
             "an interrupted wait exits with code 0",
             "a script deploys although the migrations have not ended",

@@ -20,6 +20,6 @@ internal sealed class ServiceDefinition(
     /// <summary>Whether the service can start only once in a process, or null if that is not declared.</summary>
     public bool? StartsOncePerProcess { get; init; } = false;
 
-    /// <summary>Lists the objects that were created for the instance in a scope, and for no other consumer.</summary>
-    public Func<IServiceProvider, IEnumerable<object>> ListOwnObjects { get; init; } = static _ => [];
+    /// <summary>Whether an object that the service has received was created for no other consumer.</summary>
+    public Func<object, bool> IsUnshared { get; init; } = static _ => false;
 }

@@ -40,7 +40,8 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _start = new();
     private readonly List<Exception> _errors = [];
-    private readonly Leftovers _leftovers = new();
+    private readonly Leftovers? _leftovers =
+        definition.StartsOncePerProcess is null ? new(definition.IsUnshared) : null;
     private IHostedService? _service;
     private Task? _earlierWork;
     private bool _isShared;
@@ -96,7 +97,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
         await using var scope = definition.Scopes?.CreateAsyncScope();
-        using var whenStopped = new Undo(() => Forget(scope?.ServiceProvider));
+        using var whenStopped = new Undo(Forget);
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
         SetThrough(_completed, ServicePhase.Started);
         if (_errors.Count == 0)
@@ -123,7 +124,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     }
 
     /// <summary>After <see cref="RunAsync"/>, describes what the service has left behind, or returns null.</summary>
-    public Task<string?> FindLeftoverAsync() => _leftovers.FindAsync(term.Election.Clock);
+    public Task<string?> FindLeftoverAsync() => _leftovers!.FindAsync(term.Election.Clock);
 
     private static TaskCompletionSource[] PerPhase(TaskCreationOptions options) =>
         [.. Enum.GetValues<ServicePhase>().Select(_ => new TaskCompletionSource(options))];
@@ -135,10 +136,10 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     }
 
     /// <summary>Leaves only weak references, so that whatever else references the service can be detected.</summary>
-    private void Forget(IServiceProvider? scope)
+    private void Forget()
     {
         if (MayLeaveWorkBehind && !_isShared)
-            _leftovers.Watch([_service!, .. scope is null ? [] : definition.ListOwnObjects(scope)]);
+            _leftovers!.WatchService(_service!);
 
         _service = null;
     }
@@ -176,13 +177,8 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
             {
                 if (IsStopping || token.IsCancellationRequested)
                     throw new OperationCanceledException(token);
-                // The creation is not watched, because it may also create singletons that have their own timers.
-                if (phase != ServicePhase.Create)
-                {
-                    WasCalled = true;
-                    _leftovers.WatchContext();
-                }
-
+                WasCalled |= phase != ServicePhase.Create;
+                _leftovers?.WatchContext();
                 term.Leadership.PoolUsage.Track();
                 await call();
             }));
@@ -220,7 +216,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
 
     private void OnEndUnobservable()
     {
-        MayLeaveWorkBehind = definition.StartsOncePerProcess is null;
+        MayLeaveWorkBehind = _leftovers is not null;
         OnChanged?.Invoke();
         if (MayLeaveWorkBehind)
             ServiceLog.ReturnedUndeclared(term.Logger, term.Context.Main.Election, definition.Name);

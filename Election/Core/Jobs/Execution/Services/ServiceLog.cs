@@ -17,6 +17,11 @@ internal static partial class ServiceLog
         "StartsOncePerProcess")]
     public static partial void ReturnedUndeclared(ILogger logger, string election, string job);
 
+    [LoggerMessage(261, LogLevel.Warning,
+        "Election '{Election}': service '{Job}' may have left work behind ({Leftover} still exists), so the lease is " +
+        "kept until the process exits, which delays the next leader")]
+    public static partial void LeftoverDelaysHandover(ILogger logger, string election, string job, string leftover);
+
     [LoggerMessage(StoppedApplicationId, LogLevel.Warning,
         "Election '{Election}': service '{Job}' called StopApplication after it was stopped by a pause, a handover " +
         "or a lost lease, so the process exits as failed. To keep it running, make that call only " +

@@ -173,8 +173,14 @@ internal sealed class SupervisedService : ActiveWork
     {
         if (instance.WasCalled && Definition.StartsOncePerProcess == true)
             Exit("can start only once per process", retires: true);
-        else if (NeedsCheck(instance) && await instance.FindLeftoverAsync() is { } leftover)
-            Exit($"may have left work behind ({leftover} still exists)", retires: false);
+
+        if (!NeedsCheck(instance) || await instance.FindLeftoverAsync() is not { } leftover)
+            return;
+
+        if (Term.Election.Host.IsStopRequested)
+            ServiceLog.LeftoverDelaysHandover(Term.Logger, Term.Election.Election, Name, leftover);
+
+        Exit($"may have left work behind ({leftover} still exists)", retires: false);
     }
 
     private void Exit(string cause, bool retires) => Term.Election.Lifetime.Exit(
