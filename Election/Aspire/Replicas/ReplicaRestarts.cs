@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Resources;
@@ -34,7 +33,8 @@ internal sealed partial class ReplicaRestarts(
             await notifications.WatchAsync(limit.Token)
                 .FirstAsync(change => change.ResourceId == replica && HasExited(change), limit.Token);
             var delay = ChooseDelay(replica);
-            LogRestart(loggers.GetLogger(replica), replica, delay.TotalSeconds);
+            var logger = loggers.GetLogger(replica);
+            LogRestart(logger, replica, delay.TotalSeconds);
             await Task.Delay(delay, clock, stopping);
             _lastRestarts[replica] = (clock.GetTimestamp(), delay);
             // The user may have started it meanwhile. Aspire logs a start that fails.

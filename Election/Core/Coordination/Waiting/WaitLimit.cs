@@ -46,8 +46,11 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var waiting = wait(abandon.Token);
-        while ((Host.IsPending || Store.IsLedByTest) && !await waiting.CompletesWithinAsync(CheckInterval, Clock))
+        while (Host.IsPending || Store.IsLedByTest)
         {
+            if (await waiting.CompletesWithinAsync(CheckInterval, Clock, CancellationToken.None))
+                break;
+
             if ((CheckListener() ?? CheckMigrations() ?? CheckLeader()) is { } reason)
             {
                 await abandon.CancelAsync();
