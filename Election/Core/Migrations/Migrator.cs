@@ -81,9 +81,6 @@ internal sealed class Migrator
 
     public AttemptOutcome.Failed? LastFailure { get; private set; }
 
-    /// <summary>The timestamp of <see cref="LastFailure"/>.</summary>
-    public long LastFailedAt { get; private set; }
-
     /// <summary>After <see cref="Verified"/>, completes when <see cref="Failure"/> includes any mismatch.</summary>
     public Task MismatchCheck { get; private set; } = Task.CompletedTask;
 
@@ -253,7 +250,6 @@ internal sealed class Migrator
                 case AttemptOutcome.Withdrawn:
                     return MigrationState.Pending;
                 case AttemptOutcome.Failed failure:
-                    LastFailedAt = _context.Clock.GetTimestamp();
                     LastFailure = failure;
                     break;
             }

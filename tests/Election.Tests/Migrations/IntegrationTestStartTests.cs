@@ -27,7 +27,7 @@ public sealed class IntegrationTestStartTests : SimulatedHostTests
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => app.StartAsync());
 
         Assert.Contains("no such column: price", error.Message, StringComparison.Ordinal);
-        Assert.InRange(Elapsed, 20, 35);
+        Assert.InRange(Elapsed, 32, 33);
     });
 
     [Theory]

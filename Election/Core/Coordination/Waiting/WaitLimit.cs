@@ -10,8 +10,10 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class WaitLimit(Candidate node, WorkDefinition job)
 {
-    /// <summary>Allows for a few attempts, because not every error of a starting database shows an outage.</summary>
-    private static readonly TimeSpan MaxTimeOfFailures = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxTimeOfFailuresOnTestElection = TimeSpan.FromSeconds(20);
+
+    /// <summary>Allows for six attempts, because not every error of a starting database shows an outage.</summary>
+    private static readonly TimeSpan MaxTimeOfFailures = TimeSpan.FromSeconds(32);
 
     /// <summary>Allows for a server that a test has just started in a container.</summary>
     private static readonly TimeSpan MaxTimeOfOutage = TimeSpan.FromMinutes(3);
@@ -23,7 +25,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
 
     private readonly long _startedAt = node.Context.Clock.GetTimestamp();
     private bool? _isUnderTest;
-    private long? _firstFailedAt;
+    private long? _failingSince;
     private long? _outageSince;
     private long? _leaderlessSince;
 
@@ -82,16 +84,12 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
         var error = failure?.Error ?? node.StoreError;
         // A test that has replaced its store starts no server.
         var isFailing = failure is not null && (!failure.IsOutage || Store.IsLedByTest);
-        if (isFailing)
-            _firstFailedAt ??= Migrator.LastFailedAt;
-
-        // A real server may have started since the last attempt.
-        var failingUntil = Store.IsLedByTest ? Clock.GetTimestamp() : Migrator.LastFailedAt;
-        var hasKeptFailing =
-            isFailing && Clock.GetElapsedTime(_firstFailedAt!.Value, failingUntil) >= MaxTimeOfFailures;
+        var failingFor = Measure(isFailing || _failingSince is not null, ref _failingSince);
+        var limit = Store.IsLedByTest ? MaxTimeOfFailuresOnTestElection : MaxTimeOfFailures;
+        var hasKeptFailing = isFailing && failingFor >= limit;
+        var hasLongOutage = Measure(error is not null, ref _outageSince) >= MaxTimeOfOutage;
         // The attempt that is running may succeed.
-        var hasLongOutage = Measure(error is not null, ref _outageSince) >= MaxTimeOfOutage && !Migrator.Slot.IsBusy;
-        var mustEnd = (hasKeptFailing || hasLongOutage) && IsInTest;
+        var mustEnd = (hasKeptFailing || hasLongOutage) && !Migrator.Slot.IsBusy && IsInTest;
         return mustEnd ? $"The migrations of election '{node.Election}' failed: {error}" : null;
     }
 

@@ -21,6 +21,9 @@ internal sealed class ExitChecks(Deployment deployment)
     /// <summary>How long a stop may continue when it waits neither for the application nor for a fault.</summary>
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(3);
 
+    /// <summary>A service may wait 2 s for others to stop, and the collections that follow take 1.1 s.</summary>
+    private static readonly TimeSpan LeftoverLimit = TimeSpan.FromSeconds(3.5);
+
     /// <summary>
     /// Work that runs this long after its cancellation may count as hung. The library measures the shutdown timeout
     /// from the start of the drain, in which a service may be canceled only after others have stopped.
@@ -149,7 +152,7 @@ internal sealed class ExitChecks(Deployment deployment)
     private bool IsOverdue(Execution execution) => execution switch
     {
         { Kind: WorkKind.LeftBehind, StopRequestedAt: { } since } =>
-            deployment.Faults.GetRunningTime(execution.Process, since) > IdleLimit,
+            deployment.Faults.GetRunningTime(execution.Process, since) > LeftoverLimit,
         { Kind: WorkKind.Loop, TermEndedAt: { } since } =>
             deployment.Faults.GetRunningTime(execution.Process, since) > ShutdownTimeout + IdleLimit,
         _ => false,
