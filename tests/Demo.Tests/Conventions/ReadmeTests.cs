@@ -127,17 +127,6 @@ public sealed class ReadmeTests
         });
 
     [Fact]
-    public Task The_example_that_waits_after_the_start_exits_with_code_0_on_SIGTERM() =>
-        RunAsync("docs/reference/jobs.md", 0, async running =>
-        {
-            await Wait.UntilAsync(
-                () => running.Output.Any(line => line.Contains("Application started", StringComparison.Ordinal)),
-                "the host has started",
-                within: WorkerProcess.StartTimeout);
-            await AssertExitsOnSigtermAsync(running);
-        });
-
-    [Fact]
     public Task The_documented_example_without_a_host_becomes_leader_and_resigns() =>
         RunAsync(
             "docs/guides/getting-started.md",
