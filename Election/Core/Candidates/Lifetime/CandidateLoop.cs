@@ -134,8 +134,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         await ResignAsync(LossReason.Stopped);
     }
 
-    /// <summary>Acts on a change of the node's conduct.</summary>
-    public void Follow(NodeConduct before, NodeConduct after)
+    public void OnConductChanged(NodeConduct before, NodeConduct after)
     {
         var affectsOthers = before.Campaigns != after.Campaigns || before.Priority != after.Priority;
         // A node that stops leaves the queue and the member list instead.

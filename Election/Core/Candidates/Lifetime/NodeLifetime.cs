@@ -90,7 +90,7 @@ internal sealed partial class NodeLifetime(CandidateCore candidate)
 
         var leads = Context.Node.Leadership is not null;
         if (before.Phase != NodePhase.Created)
-            candidate.Loop.Follow(NodeRules.Decide(before, leads), NodeRules.Decide(after, leads));
+            candidate.Loop.OnConductChanged(NodeRules.Decide(before, leads), NodeRules.Decide(after, leads));
 
         return before;
     }

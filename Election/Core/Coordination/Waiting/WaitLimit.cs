@@ -84,6 +84,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
         var error = failure?.Error ?? node.StoreError;
         // A test that has replaced its store starts no server.
         var isFailing = failure is not null && (!failure.IsOutage || Store.IsLedByTest);
+        // An outage between two failures does not restart this time, or an unstable store would hide a broken step.
         var failingFor = Measure(isFailing || _failingSince is not null, ref _failingSince);
         var limit = Store.IsLedByTest ? MaxTimeOfFailuresOnTestElection : MaxTimeOfFailures;
         var hasKeptFailing = isFailing && failingFor >= limit;

@@ -97,7 +97,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
         await using var scope = definition.Scopes?.CreateAsyncScope();
-        using var whenStopped = new Undo(Forget);
+        using var whenStopped = new Undo(DropServiceReference);
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
         SetThrough(_completed, ServicePhase.Started);
         if (_errors.Count == 0)
@@ -136,7 +136,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     }
 
     /// <summary>Leaves only weak references, so that whatever else references the service can be detected.</summary>
-    private void Forget()
+    private void DropServiceReference()
     {
         if (MayLeaveWorkBehind && !_isShared)
             _leftovers!.WatchService(_service!);
