@@ -200,6 +200,23 @@ public sealed class SlowWorkTests : ExitTests
     });
 
     [Theory]
+    [InlineData("job")]
+    [InlineData("migration")]
+    [InlineData("partition")]
+    public void Work_that_hangs_keeps_its_lease_after_its_host_has_stopped(string kind) => RunNodes(async () =>
+    {
+        var owner = await Build("a", election => Add(election, kind, "a")).StartAsync();
+        await Journal.UntilAsync("a began");
+        await RunAsync("b", election => Add(election, kind, "b"));
+
+        await owner.Host.StopAsync();
+        await DelayAsync(28);
+
+        Assert.Equal(["a began"], Journal.Lines);
+        await Journal.UntilAsync("b began");
+    });
+
+    [Theory]
     [InlineData("resign")]
     [InlineData("dispose")]
     [InlineData("stop")]
