@@ -3,6 +3,8 @@ using AspireElection.Tests.Servers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.StackExchangeRedis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -60,6 +62,35 @@ public sealed class CleanServiceTests(PostgresServer postgres, RedisServer redis
             .AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(redis.ConnectionString))
             .AddScoped(provider => provider.GetRequiredService<IConnectionMultiplexer>().GetDatabase()),
         database => database.StringSetAsync("warm", "yes"));
+
+    [Theory, MemberData(nameof(IsInjected))]
+    public Task A_service_that_has_warmed_a_Redis_cache_restarts_in_place(bool isInjected) =>
+        AssertRestartsAsync<IDistributedCache>(
+            isInjected,
+            services => services.AddStackExchangeRedisCache(options => options.Configuration = redis.ConnectionString),
+            cache => cache.SetStringAsync("prices", "warm"));
+
+    /// <summary>Aspire's integration registers the cache in this way.</summary>
+    [Fact]
+    public Task A_service_that_has_warmed_a_cache_on_the_hosts_Redis_client_restarts_in_place() =>
+        AssertRestartsAsync<IDistributedCache>(
+            isInjected: true,
+            services => services
+                .AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(redis.ConnectionString))
+                .AddStackExchangeRedisCache(_ => { })
+                .AddOptions<RedisCacheOptions>()
+                .Configure<IServiceProvider>((options, provider) => options.ConnectionMultiplexerFactory =
+                    () => Task.FromResult(provider.GetRequiredService<IConnectionMultiplexer>())),
+            cache => cache.SetStringAsync("prices", "warm"));
+
+    [Fact]
+    public Task A_service_that_needs_no_cache_runs_although_the_cache_is_not_configured() =>
+        AssertRestartsAsync<TimeProvider>(
+            isInjected: true,
+            services => services
+                .AddSingleton(TimeProvider.System)
+                .AddStackExchangeRedisCache(_ => throw new InvalidOperationException("No connection string.")),
+            _ => Task.CompletedTask);
 
     private static Task QueryAsync(ShopContext context) => context.Database.SqlQuery<int>($"SELECT 1").ToListAsync();
 

@@ -22,4 +22,7 @@ internal sealed class ServiceDefinition(
 
     /// <summary>Whether an object that the service has received was created for no other consumer.</summary>
     public Func<object, bool> IsUnshared { get; init; } = static _ => false;
+
+    /// <summary>Connects the shared clients that would be mistaken for leftovers. Never fails.</summary>
+    public Func<Task> ConnectClientsAsync { get; init; } = static () => Task.CompletedTask;
 }

@@ -157,6 +157,10 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         var token = _start.Token;
         await CallAsync(ServicePhase.Create, () =>
         {
+            // The service does not wait for a server that it may not need, and a client queues it behind this call.
+            if (_leftovers is not null && !term.Election.Lifetime.IsStoreInProcess)
+                _ = Leftovers.Exempt(definition.ConnectClientsAsync);
+
             PartitionScope.Enter(scope, term.Partition);
             (_service, _isShared) = definition.Create(
                 new(term.Leadership, term.Context.Ledger) { Services = scope, Partition = term.Partition });
