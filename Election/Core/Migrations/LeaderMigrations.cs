@@ -19,7 +19,7 @@ internal sealed class LeaderMigrations(CandidateCore node, Migrator migrator)
 
     public Task StartAsync(Leadership leadership)
     {
-        migrator.Start(MigrationState.Verified);
+        migrator.Verify();
         _ = MonitorAsync(leadership);
         return Task.CompletedTask;
     }
@@ -31,21 +31,38 @@ internal sealed class LeaderMigrations(CandidateCore node, Migrator migrator)
             while (!await migrator.Migrated.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Stopping))
             {
                 leadership.Stopping.ThrowIfCancellationRequested();
-                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership))
+                var hasFailed = migrator.LastError is not null;
+                if (hasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership))
                 {
                     await YieldAsync();
                     return;
                 }
             }
 
-            await leadership.WaitUnlessStoppingAsync(migrator.Verified);
-            var record = await migrator.Reader.ReadAsync(null, leadership.Stopping);
+            await leadership.WaitUnlessStoppingAsync(migrator.Settled);
+            var record = await ReadAsync(leadership);
             await MirrorStepsAsync(leadership, record);
             await MirrorAsync(leadership, record);
         }
         catch (OperationCanceledException)
         {
             // The term has ended.
+        }
+    }
+
+    private async Task<MigrationRecord> ReadAsync(Leadership leadership)
+    {
+        while (true)
+        {
+            try
+            {
+                return await migrator.ReadAsync(leadership.Stopping);
+            }
+            catch (Exception)
+            {
+                // The candidate reports the outage, which ends the term if it lasts.
+                await Task.Delay(Context.Times.RetryPeriod, Context.Clock, leadership.Stopping);
+            }
         }
     }
 
@@ -56,7 +73,7 @@ internal sealed class LeaderMigrations(CandidateCore node, Migrator migrator)
     /// </summary>
     private async Task<bool> ShouldYieldAsync(Leadership leadership)
     {
-        var record = await migrator.Reader.ReadAsync(null, leadership.Stopping);
+        var record = await ReadAsync(leadership);
         if (record.Job.Versions.Count == 0)
             return leadership.Age >= FirstDeploymentGrace;
 

@@ -76,7 +76,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own)
         try
         {
             var own =
-                await SideElection.TryReadAsync(ledger, MigrationElection.NameOf(election), Key, cancellationToken);
+                await SideElection.TryReadAsync(ledger, MigrationLease.NameOf(election), Key, cancellationToken);
             return From(entries, own).Job;
         }
         catch (StoreUnavailableException) when (main.IsSkipped || !isListed)

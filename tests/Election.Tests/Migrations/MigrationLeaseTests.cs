@@ -23,6 +23,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
 
             var waiting = next.WaitForAsync();
             await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
+            await World.DelayAsync(TimeSpan.FromSeconds(2));
 
             Assert.Equal((Role.Observer, 5), (next.Node.Role, next.Node.Priority));
             Assert.Equal(
@@ -338,7 +339,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
     public void A_migration_election_name_that_would_be_too_long_is_shortened_to_a_valid_and_distinct_name()
     {
         var (one, other) =
-            (MigrationElection.NameOf(new string('a', 128)), MigrationElection.NameOf(new string('a', 127)));
+            (MigrationLease.NameOf(new string('a', 128)), MigrationLease.NameOf(new string('a', 127)));
 
         Assert.Equal(new string('a', 100) + "-6836cf13bac400e9.migrations", one);
         Assert.NotEqual(one, other);

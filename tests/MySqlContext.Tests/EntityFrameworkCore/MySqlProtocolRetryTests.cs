@@ -124,7 +124,7 @@ public abstract class MySqlProtocolRetryTests(MySqlProtocolServer server, Server
     private static async Task<string?> ReadErrorAsync(ShopHost host)
     {
         var migrator = host.Node.Work.Prepare().Migrator!;
-        await host.UntilAsync(() => migrator.HasFailed, "an attempt has failed");
+        await host.UntilAsync(() => migrator.LastError is not null, "an attempt has failed");
         return migrator.LastError;
     }
 

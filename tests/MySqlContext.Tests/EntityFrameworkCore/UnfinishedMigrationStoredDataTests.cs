@@ -40,7 +40,7 @@ public sealed class UnfinishedMigrationStoredDataTests(MariaDbServer server) : I
         });
         _ = host.MigrateAsync();
         var migrator = host.Node.Work.Prepare().Migrator!;
-        await host.UntilAsync(() => migrator.HasFailed, "an attempt has failed");
+        await host.UntilAsync(() => migrator.LastError is not null, "an attempt has failed");
         return migrator.LastError;
     }
 

@@ -12,7 +12,7 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
 
     public CandidatePurpose Purpose => purpose;
 
-    public bool SendsHeartbeats => purpose != CandidatePurpose.Partition;
+    public bool SendsHeartbeats => purpose is not (CandidatePurpose.Partition or CandidatePurpose.Migrations);
 
     public bool IsObserver => State.IsObserver;
 

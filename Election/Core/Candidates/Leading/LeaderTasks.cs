@@ -61,9 +61,9 @@ internal sealed class LeaderTasks(ElectionContext context, Leadership leadership
             return;
 
         _drainStartedAt = context.Clock.GetTimestamp();
-        WakeAfter(_tasks);
+        wake.SetAfter(_tasks);
         foreach (var call in Running)
-            WakeAfter(call.Ended);
+            wake.SetAfter(call.Ended);
     }
 
     /// <summary>Signals and logs once that the work has outlasted the drain limit, if it has.</summary>
@@ -94,13 +94,6 @@ internal sealed class LeaderTasks(ElectionContext context, Leadership leadership
     }
 
     private long AfterStop(TimeSpan duration) => _drainStartedAt!.Value + duration.ToTicksOf(context.Clock);
-
-    private void WakeAfter(Task task) => _ = task.ContinueWith(
-        static (_, signal) => ((WakeSignal)signal!).Set(),
-        wake,
-        CancellationToken.None,
-        TaskContinuationOptions.ExecuteSynchronously,
-        TaskScheduler.Default);
 
     /// <summary>
     /// Starts each leader work function separately. Otherwise one that throws or blocks before its first await would

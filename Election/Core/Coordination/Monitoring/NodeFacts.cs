@@ -148,7 +148,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     {
         _ when leadership.StopReason is not null =>
             $"its leader is stopping, and waits for {node.Context.Code.DescribeRemaining(leadership)}",
-        { Migrator.State: MigrationState.Pending } => "the migrations have not succeeded",
+        { Migrator.IsPending: true } => "the migrations have not succeeded",
         { Leader.IsPlanned: false } => "the job states cannot be read",
         _ when slot.Current is SupervisedService { Instance: not null } => SlowStart,
         _ when slot.IsBusy => "a run of an earlier term has not ended, and may be waiting for the network",

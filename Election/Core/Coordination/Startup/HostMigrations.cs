@@ -12,10 +12,10 @@ internal static class HostMigrations
         "or an election that uses UsePostgres(name).";
 
     /// <summary>
-    /// How long the database's check runs before the migrations start, and those before the election does. A process
-    /// that is starting spends most of its time on JIT compilation, so concurrent work would delay each.
+    /// How long the migrations run before the election starts. A process that is starting spends most of its time on
+    /// JIT compilation, so concurrent work would delay each.
     /// </summary>
-    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
 
     /// <param name="candidate">The candidate of an election that may have migrations.</param>
     /// <param name="login">A login to the database that is in progress.</param>
@@ -38,7 +38,7 @@ internal static class HostMigrations
                 $"The migrations of election '{candidate.Election}' cannot run: {reason}. {DatabaseAdvice}");
         }
 
-        if (workload.Migrator is not { State: not MigrationState.Verified } migrator)
+        if (workload.Migrator is not { IsVerified: false } migrator)
             return;
 
         try
@@ -58,14 +58,11 @@ internal static class HostMigrations
         async Task MigrateAsync(CancellationToken token)
         {
             using var early = candidate.Lifetime.BeginEarlyWait();
-            var clock = candidate.Context.Clock;
-            // A test may reset its database once the host has started, so no check may continue in the background.
-            var check = store.IsLedByTest ? Task.CompletedTask : migrator.CheckForHostAsync(login);
-            await Task.WhenAll(startChecks, check.CompletesWithinAsync(HeadStart, clock, token));
-            token.ThrowIfCancellationRequested();
+            migrator.StartAfter(login, startChecks);
             var migrated = migrator.WaitForHostAsync(token);
+            await startChecks;
             // The member list shows the replica meanwhile.
-            if (!await migrated.CompletesWithinAsync(HeadStart, clock, token))
+            if (!await migrated.CompletesWithinAsync(HeadStart, candidate.Context.Clock, token))
                 candidate.Lifetime.StartMigrating();
 
             await migrated;

@@ -18,7 +18,7 @@ internal sealed class JobDemand(Candidate node, string job)
     private Workload Workload => node.Work.Prepare();
 
     /// <summary>A node on standby never migrates, and serves its requests on the existing schema.</summary>
-    public bool AwaitsMigrations => Workload.Migrator is { State: MigrationState.Pending } && !node.Standby;
+    public bool AwaitsMigrations => Workload.Migrator is { IsPending: true } && !node.Standby;
 
     /// <summary>Whether there is no leader by intent: in a test, or in a deployment on standby.</summary>
     public bool ExpectsNoLeader => StoreCapabilities.Of(node.Store).IsLeftLeaderless?.Invoke() ??
@@ -27,8 +27,17 @@ internal sealed class JobDemand(Candidate node, string job)
     public Task Migrated => Workload.Migrator?.Migrated ?? Task.CompletedTask;
 
     /// <summary>Whether the caller is a migration step or a run-once job, behind which a run would be queued.</summary>
-    public bool IsHeldBackByCaller => JobAttempt.CallingJob is { Schedule.HoldsBackOtherWork: true } caller &&
-        Workload.Slots.Any(slot => slot.Definition == caller && slot.IsBusy);
+    public bool IsHeldBackByCaller
+    {
+        get
+        {
+            if (RunningCode.Caller?.Context is { Node.Purpose: CandidatePurpose.Migrations } lease)
+                return lease.Host == Context.Host;
+
+            return JobAttempt.CallingJob is { Schedule.HoldsBackOtherWork: true } caller &&
+                Workload.Slots.Any(slot => slot.Definition == caller && slot.IsBusy);
+        }
+    }
 
     /// <summary>The schedule that is in effect on this node, or null if its build does not have the job.</summary>
     public JobSchedule? Schedule => Workload.Find(job)?.Schedule;

@@ -38,7 +38,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
     private Migrator? Migrator => node.Work.Workload.Migrator;
 
     private bool AwaitsMigrations =>
-        Migrator is { } migrator && (job == migrator.Slot.Definition || migrator.State == MigrationState.Pending);
+        Migrator is { } migrator && (job == migrator.Slot.Definition || migrator.IsPending);
 
     private bool IsInTest => Store.IsLedByTest || (Host.IsPending && (_isUnderTest ??= Host.IsUnderTest()));
 

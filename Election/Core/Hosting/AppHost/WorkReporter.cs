@@ -33,7 +33,7 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
             return null;
 
         // A new leader checks the database again, which must not hold back a resource that starts later.
-        _hasMigrated |= migrator.State >= migrator.Goal;
+        _hasMigrated |= migrator.IsReady;
         if (_hasMigrated || !migrator.MayMigrate)
             return null;
 

@@ -60,6 +60,16 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
         (_isHeld, IsSuspect) = (delay > TimeSpan.Zero, backoff.ExcessCrashes > 0);
     }
 
+    /// <summary>Executes an attempt of a job, with its span and its logging scope.</summary>
+    protected async Task<JobResult> ExecuteAttemptAsync(
+        DateTimeOffset scheduledTime, int attempt, Func<Task<JobOutcome?>> run, bool isRoutine)
+    {
+        using var span = term.Context.Main.Telemetry.StartJob(Name, term.Leadership.Token, Key);
+        span?.SetTag("election.job.scheduled_time", WorkLogScope.Format(scheduledTime));
+        span?.SetTag("election.job.attempt", attempt);
+        return await ExecuteAsync(span, CreateLogScope().WithRun(scheduledTime, attempt), run, isRoutine);
+    }
+
     /// <summary>Runs the application's code, and reports the result to the log and the telemetry.</summary>
     /// <param name="span">The span of the run, or null.</param>
     /// <param name="logScope">The logging scope of the run.</param>

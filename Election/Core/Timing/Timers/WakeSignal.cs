@@ -57,6 +57,14 @@ internal sealed class WakeSignal(TimeProvider clock, TimeSpan checkInterval, boo
     public CancellationTokenRegistration SetOn(CancellationToken token) =>
         token.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), this);
 
+    /// <summary>Sets the signal when the task has completed.</summary>
+    public void SetAfter(Task task) => _ = task.ContinueWith(
+        static (_, signal) => ((WakeSignal)signal!).Set(),
+        this,
+        CancellationToken.None,
+        TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
+
     /// <summary>Waits until the timestamp or until <see cref="Set"/> is called.</summary>
     /// <returns>True if the signal was set, and false if the timestamp was reached.</returns>
     public ValueTask<bool> WaitUntilAsync(long timestamp)

@@ -32,7 +32,7 @@ internal static class HostMutants
         new(HostPromises.WorkDoesNotOverlap, new(
             "a step counts as work of the main election",
             "the migration lease is released while a step still runs",
-            new Edit("Core/Migrations/MigrationAttempt.cs", "{ Code = code }", ""))),
+            new Edit("Core/Migrations/Migrator.Loop.cs", "{ Code = code }", ""))),
         new(HostPromises.SchemaComesFirst, new(
             "the start does not wait for the migrations",
             "the host listens on the old schema",

@@ -6,23 +6,23 @@ internal static class MigrationMutants
     public static IReadOnlyList<Mutant> All { get; } =
     [
         new("any build's success counts", "a new build works on the old schema",
-            In("MigrationReader", "record.Job.Versions.Contains(job.Version)", "record.Job.Versions.Count > 0")),
+            In("Migrator.Loop", "record.Job.Versions.Contains(Version)", "record.Job.Versions.Count > 0")),
         new("a migration lease for each node", "two nodes migrate concurrently",
-            In("MigrationElection", "new CandidateCore(name,", "new CandidateCore(name + node.Id.NodeId,")),
+            In("Running/MigrationLease", "name, context.Store,", "name + node.Id.NodeId, context.Store,")),
         new("an earlier run is shared", "a replica becomes ready on a replaced database",
-            In("Migrator", "record.IsComplete ? record.LastTerm : long.MaxValue", "0")),
+            In("Migrator.Loop", "record.IsComplete ? record.LastTerm : long.MaxValue", "0")),
         new("a failing leader keeps its term", "the old build's work never resumes",
-            In("LeaderMigrations", "if (migrator.HasFailed &&", "if (false &&")),
+            In("LeaderMigrations", "if (hasFailed &&", "if (false &&")),
         new("no retry", "a wait never returns after a transient failure",
-            In("Migrator", "Retry.GetDelay(failures)", "TimeSpan.FromDays(1)")),
+            In("Migrator.Loop", "Retry.GetDelay(++_failures)", "TimeSpan.FromDays(1)")),
         new("standby is ignored", "a build that is not live changes the schema",
-            In("MigrationContext", "Node.IsPassive", "Node.IsObserver")),
+            In("Migrator", "Node.IsPassive", "Node.IsObserver")),
         new("a request joins the run in progress", "the wait after Run again returns too early",
-            In("MigrationRequests", "if (Arrived.IsCompleted) return;", "")),
+            In("Migrator.Loop", "Close(_attemptedRequest);", "Close(_request);")),
         new("a canceled step that returns is recorded", "the schema stays half applied",
-            In("MigrationJob", "JobAttempt.OnStepReturned(stopping);", "")),
+            In("Running/StepSequence", "if (mayBeUnfinished)", "if (false)")),
         new("every run repeats all steps", "a step that is not idempotent is applied twice",
-            In("MigrationAttempt", "need.Request", "new RepeatRequest()")),
+            In("Migrator.Loop", "StepSequence(_job, request,", "StepSequence(_job, new RepeatRequest(),")),
     ];
 
     private static Edit In(string type, string original, string replacement) =>

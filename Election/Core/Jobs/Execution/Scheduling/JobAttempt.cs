@@ -50,15 +50,6 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     /// <summary>A run that resigns or stops its host causes the cancellation, typically as its last action.</summary>
     private bool MayBeUnfinished => ReturnedAfterCancellation && !_hasEndedTerm;
 
-    /// <summary>Interrupts the calling job if one of its steps has returned too late to count as finished.</summary>
-    public static void OnStepReturned(CancellationToken token)
-    {
-        var attempt = Current.Value!;
-        attempt.OnReturned(token);
-        if (attempt.MayBeUnfinished)
-            throw new OperationCanceledException(token);
-    }
-
     /// <summary>Returns null if the run was interrupted, and throws if it failed.</summary>
     public async Task<JobOutcome?> InvokeAsync(JobCancellation cancellation)
     {
@@ -104,7 +95,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         FormattableString.Invariant($"The run exceeded its time limit of {limit.TotalSeconds:0.###} s.");
 
     /// <summary>Many clients wrap a cancellation in their own exception.</summary>
-    private static bool IsCancellation(Exception? exception)
+    public static bool IsCancellation(Exception? exception)
     {
         if (exception is null)
             return false;

@@ -15,7 +15,6 @@ internal sealed class ScheduledJob : ActiveWork
     private readonly JobCancellation _cancellation;
     private readonly long _firstTerm;
     private readonly int _position;
-    private readonly bool _takesCommands;
     private volatile bool _hasBegun;
     private volatile bool _hasUnreadableRecord;
     private long _saveAgainAt = long.MaxValue;
@@ -28,8 +27,8 @@ internal sealed class ScheduledJob : ActiveWork
     /// <param name="term">The current term.</param>
     /// <param name="journal">The job's record.</param>
     /// <param name="position">See <see cref="BackoffState.HoldAfterCrash"/>.</param>
-    /// <param name="existed">Whether an earlier term has recorded the job, or null if it takes no commands.</param>
-    public ScheduledJob(WorkSlot slot, TermContext term, JobJournal journal, int position, bool? existed)
+    /// <param name="existed">Whether an earlier term has recorded the job.</param>
+    public ScheduledJob(WorkSlot slot, TermContext term, JobJournal journal, int position, bool existed)
         : base(slot, term)
     {
         _job = (JobDefinition)slot.Definition;
@@ -37,20 +36,18 @@ internal sealed class ScheduledJob : ActiveWork
         _reporter = new(_job, term);
         _cancellation = new(_job, term);
         _position = position;
-        _takesCommands = existed is not null;
-        // The migrations take no commands, and are repeated until they succeed.
-        _failures = _takesCommands && term.Context.Failures is { } queue ? new(_job, term, journal, queue) : null;
-        _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
+        _failures = term.Context.Failures is { } queue ? new(_job, term, journal, queue) : null;
+        _firstTerm = existed ? journal.History.Plan.FirstTerm : term.Leadership.Token;
         var stored = journal.State;
         HasFailedEarlier = stored.Status == LeaderJobStatus.Failed;
         _lastError = stored.View.Outcomes.Error;
 
         var now = Moment.Of(term.Clock);
         var control = journal.History.Plan.Control;
-        var commands = existed is null ? default : term.ExchangeCommands(_job, control, existed.Value);
+        var commands = term.ExchangeCommands(_job, control, existed);
         _otherKind = commands.OtherKind;
         Plan = Restore(commands, now);
-        if (existed == false && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
+        if (!existed && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
             Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
     }
 
@@ -218,7 +215,7 @@ internal sealed class ScheduledJob : ActiveWork
         if (Plan.Requests.Latest is not { } request)
             return null;
 
-        var commands = _takesCommands ? Term.Context.Commands.For(_job, Key) : default;
+        var commands = Term.Context.Commands.For(_job, Key);
         var isStoredRequest = request.Id == RunIds.OfRequest(commands.Request);
         return (isStoredRequest ? commands.RequestMadeAt : null) ?? request.Time;
     }
@@ -232,12 +229,9 @@ internal sealed class ScheduledJob : ActiveWork
     private async Task<JobResult> AttemptAsync(JobRun run, RunReason reason, Func<double, Task> report)
     {
         var attempt = _attempt = new JobAttempt(_job, Term, run, report) { OnCanceled = Slot.OnCanceled };
-        using var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key);
-        span?.SetTag("election.job.scheduled_time", WorkLogScope.Format(attempt.ScheduledTime));
-        span?.SetTag("election.job.attempt", run.Attempts);
-        var scope = CreateLogScope().WithRun(attempt.ScheduledTime, run.Attempts);
         var isRoutine = _job.IsRoutine || (Plan.Schedule.Period is not null && reason != RunReason.Request);
-        return WithReturn(await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_cancellation), isRoutine));
+        var call = () => attempt.InvokeAsync(_cancellation);
+        return WithReturn(await ExecuteAttemptAsync(attempt.ScheduledTime, run.Attempts, call, isRoutine));
     }
 
     private async Task RecordEndAsync(JobRun run, JobResult result)
@@ -253,9 +247,7 @@ internal sealed class ScheduledJob : ActiveWork
             ReportResult(result);
 
         // Only this term knows which occurrences have passed behind the attempt, and it may end with this save.
-        if (_takesCommands)
-            Plan = JobRules.Update(Plan, Term.Context.Commands.For(_job, Key), now);
-
+        Plan = JobRules.Update(Plan, Term.Context.Commands.For(_job, Key), now);
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
         Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);

@@ -134,7 +134,7 @@ internal sealed class RolloutProcess
         var partitions = Work.DefinePartitions();
         var context =
             Candidate.Work.CreateContext([migrations, .. leaderWork, .. partitions.Select(p => p.Work)], Host.Clock);
-        var election = new MigrationElection(MigrationElection.NameOf(Candidate.Election), Candidate.Core, options);
+        var election = new MigrationLease(MigrationLease.NameOf(Candidate.Election), Candidate.Core, options);
         var migrator = new Migrator(Candidate.Core, context, migrations, election, database: null);
         var runner = WorkloadFactory.AddLeaderWork(Candidate, context, leaderWork, migrator, options, new(100));
         var client = partitions.Count == 0 ? null : new PartitionClient(Candidate.Core, context, partitions);

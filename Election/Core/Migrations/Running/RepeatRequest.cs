@@ -8,6 +8,9 @@ internal sealed class RepeatRequest
     private readonly HashSet<IMigrationStep> _allowed = [];
     private readonly HashSet<IMigrationStep> _repeated = [];
 
+    /// <summary>Completed when the request has been served, dropped, or replaced by a later one.</summary>
+    public TaskCompletionSource Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public bool HasRepeated(IMigrationStep step) => _repeated.Contains(step);
 
     public void OnRepeated(IMigrationStep step) => _repeated.Add(step);
