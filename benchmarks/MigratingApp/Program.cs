@@ -9,6 +9,7 @@ var builder = WebApplication.CreateBuilder();
 await using var app = tool switch
 {
     MigrationTool.OwnSqlFiles => Startups.WithSqlFiles(builder, folder),
+    MigrationTool.OwnSqlFilesAwaited => await Startups.WithAwaitedSqlFilesAsync(builder, folder),
     MigrationTool.DbUp => Startups.WithDbUp(builder, folder),
     MigrationTool.OwnContext => Startups.WithContext(builder),
     _ => await Startups.WithMigrateAsync(builder),

@@ -20,6 +20,13 @@ internal static class Startups
         return builder.Build();
     }
 
+    public static async Task<WebApplication> WithAwaitedSqlFilesAsync(WebApplicationBuilder builder, string folder)
+    {
+        var app = WithSqlFiles(builder, folder);
+        await app.GetElection(Shop).WaitForJobAsync("migrations");
+        return app;
+    }
+
     public static WebApplication WithDbUp(WebApplicationBuilder builder, string folder)
     {
         var app = builder.Build();

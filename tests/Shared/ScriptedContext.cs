@@ -28,6 +28,7 @@ internal sealed class ScriptedContext(DbContextOptions<ScriptedContext> options,
     {
     }
 
+    [DbContext(typeof(ScriptedContext))]
     [Migration("1_Prices")]
     private sealed class CreatePrices : Migration
     {
@@ -38,6 +39,7 @@ internal sealed class ScriptedContext(DbContextOptions<ScriptedContext> options,
         }
     }
 
+    [DbContext(typeof(ScriptedContext))]
     [Migration("2_Change")]
     private sealed class ApplyChange(Action<MigrationBuilder> change) : Migration
     {

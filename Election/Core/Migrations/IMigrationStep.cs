@@ -20,6 +20,9 @@ internal interface IMigrationStep
     /// <summary>The name that identifies a versioned step together with its version, or null.</summary>
     string? GivenName => null;
 
+    /// <summary>Records a versioned step in its database. Null if its service is no database client.</summary>
+    IStepTable? Table => null;
+
     /// <summary>Why the migration step can never run in this process, or null.</summary>
     string? SkipReason { get; }
 
@@ -47,6 +50,8 @@ internal interface IMigrationStep
     string? ReportMismatch() => null;
 
     /// <param name="context">The job context, whose term is that of the migration lease.</param>
-    /// <param name="cancellationToken">Canceled when the process stops or loses the lease.</param>
+    /// <param name="cancellationToken">
+    /// Canceled when the process loses the lease or stops. A versioned step gets most of the shutdown's time first.
+    /// </param>
     Task RunAsync(JobContext context, CancellationToken cancellationToken);
 }

@@ -17,6 +17,8 @@ internal sealed class ServiceMigrationStep<TService>(
 
     public string? GivenName { get; init; }
 
+    public IStepTable? Table { get; init; }
+
     public string? SkipReason => null;
 
     public bool RunsAtEachStart => version is null;

@@ -29,7 +29,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly bool _hasSeeding;
     private readonly bool _seedsSynchronously;
 
-    /// <exception cref="InvalidOperationException">The context has no migrations.</exception>
+    /// <exception cref="InvalidOperationException">The context has no migrations, or EF Core skips one.</exception>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public ContextMigrationStep(
         string election, Func<ContextScope> createContext, TimeSpan leaseDuration, TimeProvider clock, ILogger logger)
@@ -45,7 +45,11 @@ internal sealed class ContextMigrationStep : IMigrationStep
         _hasSchema = !Providers.IsInMemory(context.Database);
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
+        {
             _hasDoubtfulAddress = Providers.HasDoubtfulAddress(context.Database);
+            SkippedMigrations.ThrowIfAny(context, election);
+        }
+
         HasSharedConnection = scope.HasSharedConnection();
         var options = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
         _seedsSynchronously = options is { Seeder: not null, AsyncSeeder: null };
@@ -227,16 +231,20 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private async Task MigrateAsync(DbContext context, TimeSpan? lockTimeout, CancellationToken cancellationToken)
     {
         var database = context.Database;
+        var startedAt = _clock.GetTimestamp();
         try
         {
             await (_seedsSynchronously ? RunBlockingAsync(database.Migrate) : database.MigrateAsync(cancellationToken));
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            if (MigrationTimeouts.Explain(context, failure, lockTimeout) is { } explanation)
-                throw new TimeoutException(explanation, failure);
+            if (MigrationTimeouts.Explain(context, failure, lockTimeout) is not { } explanation)
+                throw;
 
-            throw;
+            var blocked = Providers.IsPostgres(database)
+                ? await HistoryLock.ExplainAsync(context, failure, _clock.GetElapsedTime(startedAt), cancellationToken)
+                : null;
+            throw new TimeoutException(blocked ?? explanation, failure);
         }
     }
 

@@ -17,4 +17,6 @@ internal enum SqlCheck
     TransactionState,
     Parameter,
     SkippedWord,
+    Name,
+    Section,
 }

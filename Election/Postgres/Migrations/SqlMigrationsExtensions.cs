@@ -68,10 +68,14 @@ public static class SqlMigrationsExtensions
         configure(options);
         EnsureCreatedFilter.Hide(AppliedMigrations.Table, PostgresFence.Table);
         var name = election.Election;
-        election.Services.AddKeyedSingleton(name, new DatabaseLogin(services => PrepareLogin(services, name)));
+        var named = options.Database is null
+            ? null
+            : PostgresElectionExtensions.AddNamedDatabase(election, options.Database);
+        election.Services.AddKeyedSingleton(
+            name, new DatabaseLogin(services => PrepareLogin(TargetDatabase.Of(election, named, services))));
         return election.AddMigrationStep(services => new SqlMigrationStep(
             name,
-            FindDatabase(services, name),
+            TargetDatabase.Of(election, named, services),
             files(services),
             options,
             CandidateFactory.GetOptions(services, name).LeaseDuration,
@@ -81,27 +85,14 @@ public static class SqlMigrationsExtensions
         });
     }
 
-    private static Func<CancellationToken, Task>? PrepareLogin(IServiceProvider services, string election)
+    private static Func<CancellationToken, Task>? PrepareLogin(TargetDatabase? target)
     {
-        if (FindDatabase(services, election)?.Invoke() is not { } database)
+        if (target?.Find() is not { } database)
             return null;
 
         return async cancellationToken =>
         {
             await using var connection = await database.OpenWritableAsync(cancellationToken);
         };
-    }
-
-    /// <summary>
-    /// The data source is resolved only when migrations run, so that an invalid connection string fails the job and not
-    /// the host.
-    /// </summary>
-    private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election)
-    {
-        if (services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource)))
-            return () => PostgresConnectionString.FromApplication(services.GetRequiredService<NpgsqlDataSource>);
-        if (services.GetKeyedService<ElectionDatabase>(election) is { } database)
-            return () => database.Find(services);
-        return null;
     }
 }

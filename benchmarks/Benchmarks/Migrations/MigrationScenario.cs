@@ -16,6 +16,7 @@ internal sealed record MigrationScenario(
         new("100 new SQL files", MigrationTool.OwnSqlFiles, MigrationTool.DbUp, 100, IsPending: true),
         new("1,000 new SQL files", MigrationTool.OwnSqlFiles, MigrationTool.DbUp, 1000, IsPending: true),
         new("100 SQL files, nothing pending", MigrationTool.OwnSqlFiles, MigrationTool.DbUp, 100, IsPending: false),
+        new("the same, awaited first", MigrationTool.OwnSqlFilesAwaited, MigrationTool.DbUp, 100, IsPending: false),
         new("EF Core, one migration", MigrationTool.OwnContext, MigrationTool.MigrateAsync, 1, IsPending: true),
         new("EF Core, nothing pending", MigrationTool.OwnContext, MigrationTool.MigrateAsync, 1, IsPending: false),
     ];

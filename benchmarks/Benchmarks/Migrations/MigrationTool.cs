@@ -4,6 +4,7 @@ namespace AspireElection.Benchmarks.Migrations;
 internal enum MigrationTool
 {
     OwnSqlFiles,
+    OwnSqlFilesAwaited,
     DbUp,
     OwnContext,
     MigrateAsync,

@@ -14,6 +14,7 @@ internal sealed class MigrationsTable(Findings findings)
         - Each **SQL file** creates a table with a primary key. DbUp uses `WithTransactionPerScript`, and logs nothing.
         - The **EF Core** model has one entity and one migration. The election uses `UseDbContext`.
         - With **nothing pending**, an earlier process has migrated the database and stopped gracefully.
+        - **Awaited first,** the application calls `WaitForJobAsync("migrations")` before it starts its host.
         """;
 
     /// <summary>The section of the benchmark page.</summary>

@@ -42,6 +42,15 @@ public sealed class RefusedScriptTests
         AssertRefused("annotation", line, new SqlMigration("1.sql", sql));
 
     [Theory]
+    [InlineData("-- migrate: up\nA;\n-- migrate:down is not needed\nB;", 1)]
+    [InlineData("-- migrate:up\nA;\n-- migrate: down\nB;", 3)]
+    [InlineData("-- migrate:up\nA;\n-- MIGRATE:DOWN\n-- drop it\nB;", 3)]
+    [InlineData("-- +goose Up\nA;\n-- +goose Down is not needed\nB;", 3)]
+    [InlineData("-- +migrate Up\nA;\n  -- +migrate Down\nB;", 3)]
+    public void A_marker_that_its_tool_does_not_accept_skips_nothing(string sql, int line) =>
+        AssertRefused("section", line, new SqlMigration("1.sql", sql));
+
+    [Theory]
     [InlineData($"{Changeset} ignore:true\nA;", 2)]
     [InlineData($"{Changeset} dbms:h2,mysql\nA;", 2)]
     [InlineData($"{Changeset} dbms:!postgresql\nA;", 2)]
@@ -84,6 +93,7 @@ public sealed class RefusedScriptTests
     [InlineData("V1__a.sql", "-- ${flyway:timestamp}\nA (\n-- ${old}\n$j${\"a\": 1}$j$, $${}$$);")]
     [InlineData("1.sql", "-- undo migration #35\nSELECT '$sha256$' || hash;")]
     [InlineData("1.sql", "-- +migrate Up\nCREATE TABLE a ();\n-- +migrate Up\nCREATE TABLE b ();")]
+    [InlineData("1.sql", "-- migrate: up\nA;\n-- migrate: down\n-- nothing to undo\n")]
     [InlineData("createSchema.sql", "A;")]
     [InlineData("beforeOrders.sql", "A;")]
     [InlineData("B2B__orders.sql", "A;")]
@@ -104,6 +114,12 @@ public sealed class RefusedScriptTests
     [InlineData("callback", "createSchema.sql", "V1__a.sql")]
     [InlineData("baseline", "B2.1__all.sql", "V1__a.sql")]
     [InlineData("condition", "2_users.ENV.TEST.sql", "1_a.sql")]
+    [InlineData("name", "reset_test_data.sql", "V1__a.sql")]
+    [InlineData("name", "_V3__drop_note.sql", "V1__a.sql")]
+    [InlineData("name", "V3_drop_note.sql", "Scripts.V1__a.sql")]
+    [InlineData("name", "v2__b.sql", "V1__a.sql")]
+    [InlineData("name", "seed.sql", "1_a.up.sql")]
+    [InlineData("name", "2_b_REMOTE_4711.sql", "2_b.sql")]
     public void A_file_that_its_tool_does_not_run_as_a_migration_is_refused(string check, string name, string other) =>
         AssertRefused(check, line: null, new SqlMigration(name, "B;"), new SqlMigration(other, "A;"));
 
@@ -116,6 +132,14 @@ public sealed class RefusedScriptTests
     [InlineData("V3__scale_down.sql", "V3.1__notes.sql")]
     [InlineData("2026_01_15_scale_down.sql", "2026_01_14_notes.sql")]
     public void A_migration_may_have_the_word_for_a_rollback_in_its_name(string name, string other) =>
+        Assert.Single(Parse(new SqlMigration(name, "B;"), new SqlMigration(other, "A;"))[0].Statements);
+
+    [Theory]
+    [InlineData("V2.sql", "V1__a.sql")]
+    [InlineData("Scripts.R__views.sql", "Scripts.V1__a.sql")]
+    [InlineData("reset_test_data.sql", "0001_a.sql")]
+    [InlineData("2_add_backup_1.sql", "1_a.sql")]
+    public void A_name_that_the_tool_of_its_folder_runs_is_accepted(string name, string other) =>
         Assert.Single(Parse(new SqlMigration(name, "B;"), new SqlMigration(other, "A;"))[0].Statements);
 
     [Theory]

@@ -7,10 +7,12 @@ namespace AspireElection.Tests.Migrations;
 public sealed class RollbackScriptTests
 {
     private const string Allow = "-- aspire-election:allow annotation, rollback\n";
+    private const string AllowName = "-- aspire-election:allow name\n";
+    private const string AllowSection = "-- aspire-election:allow section\n";
 
     [Theory]
     [InlineData("-- +goose Up\nA;\n-- +goose Down\nDROP;", "A")]
-    [InlineData("\uFEFF--+GOOSE UP\nA;\n\t--  +goose  down \nDROP INDEX CONCURRENTLY i; ROLLBACK", "A")]
+    [InlineData($"\uFEFF{AllowSection}--+GOOSE UP\nA;\n\t--  +goose  down \nDROP INDEX CONCURRENTLY i; ROLLBACK", "A")]
     [InlineData("-- migrate:up\nA\n-- migrate:down transaction:false\nDROP", "A")]
     [InlineData("\uFEFF-- +migrate Down notransaction\nDROP\n-- +migrate Up\nA", "A")]
     [InlineData("-- migrate:up\nA;\n-- migrate:down (undo)\nDROP;\n-- migrate:up\nB;\n-- migrate:down", "AB")]
@@ -18,8 +20,8 @@ public sealed class RollbackScriptTests
     [InlineData("A '\n-- +goose Down\n'; B $f$\n-- migrate:down\n$f$; /*\n-- +migrate Down\n*/ C", "ABC")]
     [InlineData("A BEGIN ATOMIC\n-- +goose Down\nSELECT 1; END; B", "AB")]
     [InlineData("-- migrate:up\nA;\n-- Migrate: down-sample\nB;\n-- migrate:down\n-- migrate: up to 9\nDROP", "AB")]
-    [InlineData("-- migrate:up\nA;\n-- migrate: down\nDROP", "A")]
-    [InlineData("-- migrate: up\nA;\n-- migrate:\tdown transaction:false\nDROP;\n-- migrate: up\nB", "AB")]
+    [InlineData($"{AllowSection}-- migrate:up\nA;\n-- migrate: down\nDROP", "A")]
+    [InlineData($"{AllowSection}-- migrate: up\nA;\n-- migrate:\tdown\nDROP;\n-- migrate: up\nB", "AB")]
     [InlineData("-- migrate:up\nA;\n-- migrate: down to one row\nB", "AB")]
     [InlineData($"{Allow}A;\n-- migrate: down\nB", "AB")]
     [InlineData($"{Allow}A; -- +goose Down\nB;\n-- migrate:down is unused\n-- migrate:downtime\n-- Down\nC", "ABC")]
@@ -41,7 +43,7 @@ public sealed class RollbackScriptTests
     [InlineData("R__views.sql", 1)]
     public void A_rollback_file_has_no_statements_even_if_its_twin_was_applied_earlier(string name, int statements)
     {
-        SqlMigration[] files = [new("V1.1__orders.sql", "SELECT 1"), new(name, "SELECT 2")];
+        SqlMigration[] files = [new("V1.1__orders.sql", "SELECT 1"), new(name, $"{AllowName}SELECT 2")];
 
         var script = Assert.Single(SqlScript.ParsePending(files, isApplied: file => file != name));
 
@@ -60,7 +62,7 @@ public sealed class RollbackScriptTests
     [InlineData("V1__orders.sql", "V2__orders.u1.sql", false)]
     public void A_Flyway_rollback_file_needs_no_description(string applied, string pending, bool isRollback)
     {
-        SqlMigration[] files = [new(applied, "SELECT 1"), new(pending, "SELECT 2")];
+        SqlMigration[] files = [new(applied, "SELECT 1"), new(pending, $"{AllowName}SELECT 2")];
 
         var script = Assert.Single(SqlScript.ParsePending(files, isApplied: file => file == applied));
 

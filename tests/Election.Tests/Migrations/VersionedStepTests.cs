@@ -1,6 +1,9 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
+using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Migrations;
 
@@ -170,6 +173,42 @@ public sealed class VersionedStepTests : SimulatedHostTests
 
             Assert.Equal(["a1", "b1"], _journal.Lines);
         });
+
+    [Theory]
+    [InlineData(20, false, "began finished")]
+    [InlineData(20, true, "began finished")]
+    [InlineData(40, true, "began canceled began finished")]
+    public void A_planned_stop_lets_a_step_finish_until_its_time_is_nearly_over(
+        int seconds, bool observesToken, string expected) => Run(async () =>
+    {
+        await using (var first = CreateSlow())
+        {
+            var start = first.StartAsync();
+            await _journal.UntilAsync("began");
+            first.Host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            var stoppedAt = World.Clock.GetTimestamp();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+            Assert.InRange(World.Clock.GetElapsedTime(stoppedAt).TotalSeconds, 19, 29);
+        }
+
+        await using var second = await CreateSlow().StartAsync();
+
+        Assert.Equal(expected.Split(' '), _journal.Lines);
+
+        Replica CreateSlow() => new(
+            "node",
+            Store,
+            election => election.AddMigrations<IServiceProvider>(ConvertAsync, "1"),
+            options => options.DrainLimit = new ElectionOptions().DrainLimit);
+
+        async Task ConvertAsync(IServiceProvider services, CancellationToken cancellationToken)
+        {
+            var token = observesToken ? cancellationToken : CancellationToken.None;
+            _journal.Write("began");
+            await World.Clock.PauseAsync(TimeSpan.FromSeconds(seconds), token);
+            _journal.Write(token.IsCancellationRequested ? "canceled" : "finished");
+        }
+    });
 
     private async Task DeployAsync(string build)
     {

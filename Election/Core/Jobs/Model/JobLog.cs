@@ -39,6 +39,11 @@ internal static partial class JobLog
         "Election '{Election}': no SQL migrations were found. Check that the build copies or embeds the .sql files")]
     public static partial void NoSqlFiles(ILogger logger, string election);
 
+    [LoggerMessage(262, LogLevel.Warning,
+        "Election '{Election}': the success of the migration step {Step} is recorded only in the store, so it runs " +
+        "again if the store loses its data. Its database has refused to record it: {Reason}")]
+    public static partial void StepOnlyInStore(ILogger logger, string election, string step, string reason);
+
     [LoggerMessage(116, LogLevel.Warning,
         "Election '{Election}': the database's types could not be reloaded, so those that a migration has created " +
         "may be unusable until a retry succeeds: {Reason}")]

@@ -66,10 +66,8 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
         ThrowIfEnding(term);
         term.Leadership.PoolUsage.Track();
         var token = _cancellation.Token;
-        var versions = new VersionedRun(job.VersionedSteps, term, record.OwnSteps);
-        if (request is null)
-            job.VersionedSteps.ThrowIfAmbiguous();
-
+        var versions = new VersionedRun(job.VersionedSteps, term, record.OwnSteps, token);
+        await versions.DecideAsync(repeatsAll: request is not null);
         foreach (var step in job.Steps)
             await step.CheckAsync(job.Steps, token);
 
@@ -84,10 +82,23 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
                 await types.ReloadAsync();
 
             var mustRepeat = request?.HasRepeated(step) == false;
-            if (job.VersionedSteps.HasSucceeded(step) && !mustRepeat)
+            if (versions.HasSucceeded(step) && !mustRepeat)
+            {
+                await versions.OnSkippedAsync(step);
                 continue;
+            }
 
-            await RunStepAsync(step, term, progress => report((index + progress) / job.Steps.Count));
+            await versions.RecordOwedAsync();
+            try
+            {
+                await RunStepAsync(step, term, progress => report((index + progress) / job.Steps.Count));
+            }
+            catch (Exception)
+            {
+                await versions.RecordOwedAsync();
+                throw;
+            }
+
             request?.OnRepeated(step);
             mayHaveChangedData = true;
             // Each success is recorded immediately, so that it is not repeated if a later step fails.

@@ -2,7 +2,7 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Migrations;
 
-/// <summary>What a ledger records about the versioned migration steps. Both lists have the latest entry last.</summary>
+/// <summary>What a ledger records about the versioned migration steps. Each list has the latest entry last.</summary>
 /// <param name="Positions">
 /// The steps that have succeeded, by service type, position and version. Named steps are in it too, because a rollback
 /// may return to a build in which they have no names.
@@ -11,19 +11,44 @@ namespace AspireElection.Migrations;
 /// The named steps that have succeeded, the positions that a build with names has settled, and the lists of unnamed
 /// steps that have begun.
 /// </param>
-internal sealed record StepRecords(IReadOnlyList<string> Positions, IReadOnlyList<string> Notes)
+/// <param name="Marks">The successes that their database has recorded too, or has refused to record.</param>
+internal sealed record StepRecords(
+    IReadOnlyList<string> Positions, IReadOnlyList<string> Notes, IReadOnlyList<string> Marks)
 {
     private const string PositionsKey = MigrationRecord.Key + "/steps";
     private const string NotesKey = MigrationRecord.Key + "/step-notes";
+    private const string MarksKey = MigrationRecord.Key + "/step-marks";
     private const string Settled = "settled ";
+    private const string InDatabase = "database ";
+    private const string OnlyInStore = "store ";
     private const int MaxOthers = 100;
 
-    public static StepRecords None { get; } = new([], []);
+    public static StepRecords None { get; } = new([], [], []);
 
     public bool IsEmpty => Positions.Count + Notes.Count == 0;
 
-    public static StepRecords From(IReadOnlyDictionary<string, string> entries) =>
-        new(Parse(entries.GetValueOrDefault(PositionsKey)), Parse(entries.GetValueOrDefault(NotesKey)));
+    public static StepRecords From(IReadOnlyDictionary<string, string> entries) => new(
+        Parse(entries.GetValueOrDefault(PositionsKey)),
+        Parse(entries.GetValueOrDefault(NotesKey)),
+        Parse(entries.GetValueOrDefault(MarksKey)));
+
+    /// <summary>Returns the records that the runs of a database's successes have left in the store.</summary>
+    public static StepRecords From(IEnumerable<StepRow> rows) => rows.Where(row => row.HasSucceeded)
+        .Select(row => row.Step)
+        .Aggregate(None, (records, step) => (step.Name is null ? records : records.Settle(step.Service))
+            .WithSuccess(step)
+            .WithMark(step, Recorded.InDatabase));
+
+    public StepInStore Find(VersionedStep step)
+    {
+        if (!HasSucceeded(step))
+            return StepInStore.Absent;
+
+        if (HasMark(step, InDatabase))
+            return StepInStore.Marked;
+
+        return HasMark(step, OnlyInStore) ? StepInStore.StoreOnly : StepInStore.Unmarked;
+    }
 
     public bool HasSucceeded(VersionedStep step) =>
         (step.NameId is { } id && Notes.Contains(id)) ||
@@ -38,12 +63,22 @@ internal sealed record StepRecords(IReadOnlyList<string> Positions, IReadOnlyLis
         .Any(latest => latest.Parts[^1] == step.Version && MayBelongTo(step, latest.Id));
 
     public StepRecords With(StepRecords later) =>
-        new(Append(Positions, later.Positions), Append(Notes, later.Notes));
+        new(Append(Positions, later.Positions), Append(Notes, later.Notes), Append(Marks, later.Marks));
 
     public StepRecords WithNote(string note) => this with { Notes = Append(Notes, [note]) };
 
     public StepRecords WithSuccess(VersionedStep step) =>
-        With(new([step.PositionId], step.NameId is { } id ? [Settled + step.PositionId, id] : []));
+        With(new([step.PositionId], step.NameId is { } id ? [Settled + step.PositionId, id] : [], []));
+
+    public StepRecords WithMark(VersionedStep step, Recorded place)
+    {
+        if (place == Recorded.Nowhere)
+            return this;
+
+        var mark = place == Recorded.InDatabase ? InDatabase : OnlyInStore;
+        string[] ids = step.NameId is { } id ? [step.PositionId, id] : [step.PositionId];
+        return this with { Marks = Append(Marks, [.. ids.Select(each => mark + each)]) };
+    }
 
     /// <summary>Keeps the present positions of a service type from being attributed to later named steps.</summary>
     public StepRecords Settle(string service) =>
@@ -55,7 +90,9 @@ internal sealed record StepRecords(IReadOnlyList<string> Positions, IReadOnlyLis
         var positions = Keep(Positions, steps.Select(step => step.PositionId));
         var settled = positions.Select(id => Settled + id).Intersect(Notes);
         var others = Notes.Where(note => !note.StartsWith(Settled, StringComparison.Ordinal)).ToList();
-        return new(positions, [.. settled, .. Keep(others, steps.Select(step => step.NameId))]);
+        var notes = Keep(others, steps.Select(step => step.NameId));
+        var marks = positions.Concat(notes).SelectMany(id => new[] { InDatabase + id, OnlyInStore + id });
+        return new(positions, [.. settled, .. notes], [.. marks.Intersect(Marks)]);
 
         List<string> Keep(IReadOnlyList<string> entries, IEnumerable<string?> needed) =>
             [.. entries.Where(needed.Concat(entries.TakeLast(steps.Count + MaxOthers)).ToHashSet().Contains)];
@@ -65,7 +102,11 @@ internal sealed record StepRecords(IReadOnlyList<string> Positions, IReadOnlyLis
     public async Task WriteAsync(StepRecords stored, ILedger ledger, Leadership leadership)
     {
         using var call = leadership.Isolate(leadership.Ended);
-        // The notes come first, because without them, the position of a named step could be attributed to another.
+        // A success without its mark would also count in a database that replaces this one.
+        if (!Marks.SequenceEqual(stored.Marks))
+            await ledger.WriteAsync(leadership.Term, MarksKey, JobRecord.ToJson(Marks), call.Token);
+
+        // The notes come next, because without them, the position of a named step could be attributed to another.
         if (!Notes.SequenceEqual(stored.Notes))
             await ledger.WriteAsync(leadership.Term, NotesKey, JobRecord.ToJson(Notes), call.Token);
 
@@ -81,6 +122,10 @@ internal sealed record StepRecords(IReadOnlyList<string> Positions, IReadOnlyLis
     /// <summary>An unnamed step accepts a settled position, because a rollback may return to its build.</summary>
     private bool MayBelongTo(VersionedStep step, string positionId) =>
         step.Name is null || !Notes.Contains(Settled + positionId);
+
+    private bool HasMark(VersionedStep step, string mark) =>
+        (step.NameId is { } id && Marks.Contains(mark + id)) ||
+        (Marks.Contains(mark + step.PositionId) && MayBelongTo(step, step.PositionId));
 
     private IEnumerable<string> PositionsOf(string service) =>
         Positions.Where(id => id.StartsWith(service + '#', StringComparison.Ordinal));

@@ -13,6 +13,9 @@ internal sealed record VersionedStep(string Service, int Position, string? Name,
     /// <summary>The step's entry in <see cref="StepRecords.Notes"/>, or null if it has no name.</summary>
     public string? NameId => Name is null ? null : $"done {Name}:{Version}";
 
+    /// <summary>A named step may move, and a rollback may return to a build in which it has no name.</summary>
+    public bool IsSame(VersionedStep step) => step.Name is null ? PositionId == step.PositionId : NameId == step.NameId;
+
     public override string ToString() =>
         Name is null ? $"of {Service} with version '{Version}'" : $"'{Name}' with version '{Version}'";
 }

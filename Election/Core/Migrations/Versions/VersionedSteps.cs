@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace AspireElection.Migrations;
 
 /// <summary>
@@ -9,6 +11,10 @@ namespace AspireElection.Migrations;
 internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string buildVersion)
 {
     private readonly OrderedDictionary<IMigrationStep, VersionedStep> _identities = StepIdentities.Of(steps);
+    private readonly ConcurrentDictionary<IMigrationStep, StepInDatabase> _inDatabase = [];
+
+    /// <summary>The steps that this process has run, but could not record in their database yet.</summary>
+    private readonly ConcurrentDictionary<IMigrationStep, bool> _unrecorded = [];
     private readonly Lock _gate = new();
     private volatile StepRecords _known = StepRecords.None;
 
@@ -16,8 +22,26 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
 
     private IEnumerable<IGrouping<string, VersionedStep>> Services => _identities.Values.GroupBy(step => step.Service);
 
-    public bool HasSucceeded(IMigrationStep step) =>
-        _identities.TryGetValue(step, out var identity) && _known.HasSucceeded(identity);
+    public VersionedStep IdentityOf(IMigrationStep step) => _identities[step];
+
+    /// <summary>Whether the step's database had its own row for it, as of the last <see cref="JudgeAsync"/>.</summary>
+    public bool HasRow(IMigrationStep step) => _inDatabase.GetValueOrDefault(step) == StepInDatabase.Succeeded;
+
+    /// <summary>Whether the step's database could have a row for it, as of the last <see cref="JudgeAsync"/>.</summary>
+    public bool MayHaveRow(IMigrationStep step) => _inDatabase.GetValueOrDefault(step) != StepInDatabase.Unsupported;
+
+    public bool IsOnlyInStore(IMigrationStep step) => _known.Find(_identities[step]) == StepInStore.StoreOnly;
+
+    /// <summary>Reads the steps' databases, and decides about each step.</summary>
+    public async Task<Dictionary<IMigrationStep, StepVerdict>> JudgeAsync(CancellationToken cancellationToken)
+    {
+        foreach (var service in _identities.Keys.Where(step => step.Table is not null).GroupBy(s => s.VersionedName))
+            await ReadDatabaseAsync([.. service], cancellationToken);
+
+        return _identities.Keys.ToDictionary(step => step, step => _unrecorded.ContainsKey(step)
+            ? StepVerdict.Unrecorded
+            : StepRules.Decide(_known.Find(_identities[step]), _inDatabase.GetValueOrDefault(step)));
+    }
 
     public void Remember(MigrationRecord record)
     {
@@ -44,6 +68,9 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
     public StepRecords CarryOver() => Update(known =>
     {
         var succeeded = _identities.Values.Where(known.HasSucceeded).ToList();
+        // A step that has just received a name keeps the mark of its position.
+        known = succeeded.FindAll(step => known.Find(step) == StepInStore.Marked)
+            .Aggregate(known, (records, step) => records.WithMark(step, Recorded.InDatabase));
         foreach (var service in Services)
         {
             if (service.First().Name is not null)
@@ -56,8 +83,55 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
         return succeeded.Aggregate(known, (records, step) => records.WithSuccess(step));
     });
 
-    /// <summary>Returns the records to store.</summary>
-    public StepRecords OnSucceeded(IMigrationStep step) => Update(known => known.WithSuccess(_identities[step]));
+    public void OnSucceeded(IMigrationStep step)
+    {
+        if (MayHaveRow(step))
+            _unrecorded[step] = true;
+
+        Update(known => known.WithSuccess(_identities[step]));
+    }
+
+    /// <summary>Notes where a success is recorded, and returns the records to store.</summary>
+    public StepRecords Mark(IMigrationStep step, Recorded place)
+    {
+        if (place != Recorded.Nowhere)
+            _unrecorded.TryRemove(step, out _);
+
+        return Update(known => known.WithMark(_identities[step], place));
+    }
+
+    /// <param name="service">The steps of one service type, which share a database.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    private async Task ReadDatabaseAsync(List<IMigrationStep> service, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<StepRow>? rows = null;
+        try
+        {
+            rows = await service[0].Table!.ReadAsync(cancellationToken);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested && service.TrueForAll(CountsWithoutDatabase))
+        {
+            // The service of a step that succeeded long ago may have lost its credentials.
+        }
+
+        var recorded = StepRecords.From(rows ?? []);
+        var merged = Update(recorded.With);
+        foreach (var step in service)
+            _inDatabase[step] = rows is null ? StepInDatabase.Unsupported : Find(_identities[step]);
+
+        StepInDatabase Find(VersionedStep step)
+        {
+            if (rows.LastOrDefault(row => row.Step.IsSame(step)) is { } own)
+                return own.HasSucceeded ? StepInDatabase.Succeeded : StepInDatabase.Owed;
+
+            // The step may have had no name, unless the store knows that its position was another step's.
+            var hasInherited = recorded.HasSucceeded(step) && merged.HasSucceeded(step);
+            return hasInherited ? StepInDatabase.Inherited : StepInDatabase.Absent;
+        }
+    }
+
+    private bool CountsWithoutDatabase(IMigrationStep step) =>
+        _known.Find(_identities[step]) is StepInStore.Unmarked or StepInStore.StoreOnly;
 
     /// <summary>
     /// Whether the success of a build shows that of the step. A ledger may have only the former, and a build with one

@@ -14,7 +14,14 @@ internal sealed partial class FileNames(IEnumerable<string> names, RollbackFiles
     /// <summary>A word of a name follows a separator, or is capitalized as in <c>OrdersDown</c>.</summary>
     private const string WordStart = "((?<![A-Za-z])|(?<=[a-z])(?=[A-Z]))";
 
+    private bool? _hasFlywayNames;
+    private bool? _hasPairNames;
+
     private IEnumerable<string> Executed => names.Where(name => !rollbacks.Contains(name));
+
+    private bool HasFlywayNames => _hasFlywayNames ??= names.Any(VersionedFlywayName().IsMatch);
+
+    private bool HasPairNames => _hasPairNames ??= names.Any(PairName().IsMatch);
 
     private ILookup<string, string> ByStem => field ??= Executed.ToLookup(StemOf);
 
@@ -58,6 +65,14 @@ internal sealed partial class FileNames(IEnumerable<string> names, RollbackFiles
                 "its name limits it to some environments, as in grate, but it would run in all of them. Remove it, " +
                 "or add a step for it only in those environments");
         }
+
+        if (FindReasonToIgnore(file.File) is { } reason)
+        {
+            file.Refuse(
+                SqlCheck.Name,
+                line: null,
+                $"{reason}, but it would run. Remove it, or name it like the other files if it is a migration");
+        }
     }
 
     private static string[] ValuesOf(string name) =>
@@ -65,6 +80,19 @@ internal sealed partial class FileNames(IEnumerable<string> names, RollbackFiles
 
     /// <summary>Returns what the names of a migration and its rollback have in common.</summary>
     private static string StemOf(string name) => Direction().Replace(name, "").ToUpperInvariant();
+
+    private string? FindReasonToIgnore(string name)
+    {
+        if (MergeLeftover().IsMatch(name))
+            return "it is named like a leftover of a merge";
+
+        if (!FlywayName().IsMatch(name) && !IsCallback(name) && HasFlywayNames)
+            return "other files have Flyway's names, such as V1__orders.sql, and Flyway would ignore this one";
+
+        return !PairName().IsMatch(name) && HasPairNames
+            ? "other files have the names of golang-migrate, such as 1_orders.up.sql, which would ignore this one"
+            : null;
+    }
 
     private bool MayBeRollback(string name)
     {
@@ -107,6 +135,19 @@ internal sealed partial class FileNames(IEnumerable<string> names, RollbackFiles
 
     [GeneratedRegex(Start + "B[0-9]+([._][0-9]+)*__")]
     private static partial Regex Baseline();
+
+    [GeneratedRegex(Start + "V[0-9]+([._][0-9]+)*__")]
+    private static partial Regex VersionedFlywayName();
+
+    [GeneratedRegex(Start + @"([VUB][0-9]+([._][0-9]+)*(__|\.(?i:sql)\z)|R__)")]
+    private static partial Regex FlywayName();
+
+    [GeneratedRegex(Start + @"[0-9]+_.*\.up\.(?i:sql)\z")]
+    private static partial Regex PairName();
+
+    /// <summary>Matches the copies that <c>git mergetool</c> makes, such as <c>V2__a_REMOTE_4711.sql</c>.</summary>
+    [GeneratedRegex(@"([._](BACKUP|BASE|LOCAL|REMOTE)[._][0-9]+|\.orig)\.sql\z")]
+    private static partial Regex MergeLeftover();
 
     [GeneratedRegex(@"\.ENV\.|\.(?i:env)\.[^.]+\.")]
     private static partial Regex EnvironmentScript();

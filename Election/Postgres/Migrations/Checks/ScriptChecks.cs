@@ -8,6 +8,7 @@ internal static class ScriptChecks
     public static void Run(SqlMigration file, ScriptLayout layout)
     {
         Annotations.ThrowIfUnknown(file, layout.Comments);
+        SectionMarkers.ThrowIfDoubtful(file, layout.Comments);
         if (!layout.HasStatements)
             return;
 

@@ -23,6 +23,10 @@ internal static class MigrationMutants
             In("Running/StepSequence", "if (mayBeUnfinished)", "if (false)")),
         new("every run repeats all steps", "a step that is not idempotent is applied twice",
             In("Migrator.Loop", "StepSequence(_job, request,", "StepSequence(_job, new RepeatRequest(),")),
+        new("the store decides about a marked step", "a step is skipped in a new database",
+            In("Versions/StepRules", "_ => StepVerdict.Unclear", "_ => StepVerdict.Done")),
+        new("the database's row does not count", "a step that is not idempotent is applied twice",
+            In("Versions/StepRules", "Succeeded) => StepVerdict.Done", "Succeeded) => StepVerdict.Pending")),
     ];
 
     private static Edit In(string type, string original, string replacement) =>

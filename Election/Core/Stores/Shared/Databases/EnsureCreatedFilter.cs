@@ -45,6 +45,8 @@ internal sealed class EnsureCreatedFilter : IObserver<DiagnosticListener>, IObse
         _ = Subscription.Value;
     }
 
+    public static bool IsHidden(string table) => Hidden.ContainsKey(table.ToLowerInvariant());
+
     public void OnNext(DiagnosticListener value)
     {
         // The subscription ends with its listener.

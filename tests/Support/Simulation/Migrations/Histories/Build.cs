@@ -26,7 +26,7 @@ internal sealed record Build(string Name, IReadOnlyList<Change> Changes)
 
     private static Change DrawChange(SeededRandom random, int step) => new(
         step,
-        random.Pick(StepKind.Checked, StepKind.Unchecked, StepKind.Versioned),
+        random.Pick(StepKind.Checked, StepKind.Unchecked, StepKind.Versioned, StepKind.Recorded),
         TimeSpan.FromSeconds(random.Pick(0.01, 0.3, 2, 14)),
         IsCancelable: random.NextBool(0.8));
 }
@@ -51,4 +51,7 @@ internal enum StepKind
 
     /// <summary>A function that is skipped once its version has succeeded.</summary>
     Versioned,
+
+    /// <summary>A versioned function whose success its database records too.</summary>
+    Recorded,
 }

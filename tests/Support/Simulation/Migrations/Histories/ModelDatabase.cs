@@ -1,3 +1,4 @@
+using AspireElection.Migrations;
 using AspireElection.Tests.Histories;
 
 namespace AspireElection.Tests.Migrations.Histories;
@@ -10,6 +11,15 @@ internal sealed class ModelDatabase(TrueTime time)
     /// <summary>The probability that a step fails although it is not broken.</summary>
     public double FailureRate { get; set; }
 
+    public List<StepRow> Rows { get; } = [];
+
+    public bool IsEmpty => !_presentUntil.Keys.Any(Has);
+
+    public bool HasRow(ModelStep step) => FindRow(step) is not null;
+
+    public StepRow? FindRow(ModelStep step) => Rows.LastOrDefault(row =>
+        (row.Step.Service, row.Step.Name, row.Step.Version) == (step.VersionedName, step.GivenName, step.Version));
+
     public void Apply(Change change) => _presentUntil[change] = long.MaxValue;
 
     public bool Has(Change change) => HadSince(change, long.MaxValue);
@@ -20,6 +30,7 @@ internal sealed class ModelDatabase(TrueTime time)
     /// <summary>Replaces the database with an empty one.</summary>
     public void Replace()
     {
+        Rows.Clear();
         foreach (var change in _presentUntil.Keys.Where(Has).ToList())
             _presentUntil[change] = time.Now;
     }

@@ -9,22 +9,26 @@ namespace AspireElection.Tests.Migrations.Histories;
 internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change change, SeededRandom random)
     : IMigrationStep
 {
-    private static readonly TimeSpan QueryTime = TimeSpan.FromMilliseconds(5);
+    public static readonly TimeSpan QueryTime = TimeSpan.FromMilliseconds(5);
+
+    public Change Change => change;
 
     public string Name => $"step-{change.Step}";
 
     public string Version => $"v{change.Version}";
 
-    public string? VersionedName => change.Kind == StepKind.Versioned ? ServiceType : null;
+    public string? VersionedName => change.Kind >= StepKind.Versioned ? $"{change.Kind}{ServiceType}" : null;
 
     public string? GivenName => IsNamed ? Name : null;
+
+    public IStepTable? Table { get; } = change.Kind == StepKind.Recorded ? new ModelTable(rollout, process) : null;
 
     public string? SkipReason => null;
 
     public bool RunsAtEachStart => change.Kind == StepKind.Unchecked;
 
     /// <summary>The steps after the first share a service type, and so need names.</summary>
-    private bool IsNamed => change is { Kind: StepKind.Versioned, Step: > 0 };
+    private bool IsNamed => change is { Kind: >= StepKind.Versioned, Step: > 0 };
 
     private string ServiceType => IsNamed ? "Shop" : "Users";
 
@@ -40,7 +44,7 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
     {
         var startedAt = rollout.Now;
-        using var running = rollout.Safety.OnStepStarted(process, change, context.Leadership);
+        using var running = rollout.Safety.OnStepStarted(process, this, context.Leadership);
         var duration = rollout.Database.Has(change) ? QueryTime : change.Duration;
         await process.Host.Clock.PauseAsync(duration, change.IsCancelable ? cancellationToken : default);
         if (change.IsCancelable && cancellationToken.IsCancellationRequested)

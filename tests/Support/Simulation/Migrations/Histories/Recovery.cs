@@ -42,7 +42,8 @@ internal sealed class Recovery(Rollout rollout)
     private bool NeedsOperator(Build build)
     {
         var database = rollout.Database;
-        if (build.Changes.Any(c => c.Kind == StepKind.Checked && database.HadSince(c, 0) && !database.Has(c)))
+        var shown = build.Changes.Where(change => change.Kind is StepKind.Checked or StepKind.Recorded);
+        if (shown.Any(change => database.HadSince(change, 0) && !database.Has(change)))
             return true;
 
         var candidates = Capable.FindAll(process => process.Build == build);

@@ -36,6 +36,8 @@ internal sealed class RolloutProcess
 
     public Candidate Candidate { get; }
 
+    public IReadOnlyList<ModelStep> Steps { get; private set; } = [];
+
     public ModelWork Work { get; }
 
     public long StartedAt { get; }
@@ -128,8 +130,8 @@ internal sealed class RolloutProcess
 
     private Workload CreateWorkload(ElectionOptions options, SeededRandom random)
     {
-        var steps = Build.Changes.Select(change => new ModelStep(_rollout, this, change, random));
-        var migrations = Work.Define(new MigrationJob([.. steps], clients: [], findCaches: () => []));
+        Steps = [.. Build.Changes.Select(change => new ModelStep(_rollout, this, change, random))];
+        var migrations = Work.Define(new MigrationJob(Steps, clients: [], findCaches: () => []));
         var leaderWork = Work.DefineLeaderWork();
         var partitions = Work.DefinePartitions();
         var context =

@@ -7,8 +7,9 @@ internal sealed class Safety(Rollout rollout)
     private readonly HashSet<Change> _reliedOn = [];
 
     /// <summary>The step counts as running until the result is disposed.</summary>
-    public IDisposable OnStepStarted(RolloutProcess process, Change change, Leadership lease)
+    public IDisposable OnStepStarted(RolloutProcess process, ModelStep started, Leadership lease)
     {
+        var change = started.Change;
         rollout.Note($"{process} starts {change} in term {lease.Token}");
         var step = new RunningStep(process, lease, rollout.Now - process.Host.Clock.InTrueTime(lease.Age.Ticks));
         if (_running.Find(other => other.HoldsLease) is { } holder && step.HoldsLease && !MayOverlap(holder, step))
@@ -20,6 +21,11 @@ internal sealed class Safety(Rollout rollout)
         var mayRepeat = process.HasRequestedRun || !step.HoldsLease || rollout.History.StateLosses.Count > 0;
         if (change.Kind == StepKind.Versioned && _reliedOn.Contains(change) && !mayRepeat)
             rollout.History.Fail(Promises.VersionedStepsRunOnce, $"{process} repeated {change}");
+
+        // The database's record holds even if the store has lost its own, unless the lease was lost with it.
+        var isRecorded = rollout.Database.FindRow(started) is { HasSucceeded: true };
+        if (isRecorded && !process.HasRequestedRun && step.HoldsLease && !MayOverlap(step, step))
+            rollout.History.Fail(Promises.VersionedStepsRunOnce, $"{process} repeated the recorded {change}");
 
         _running.Add(step);
         return new Undo(() => _running.Remove(step));
@@ -43,6 +49,8 @@ internal sealed class Safety(Rollout rollout)
         foreach (var change in process.Build.Changes)
         {
             var couldKnow = change.Kind == StepKind.Checked || (change.Kind == StepKind.Unchecked && couldRunSteps);
+            // After a loss of data, a build's success can stand for that of its steps.
+            couldKnow |= change.Kind == StepKind.Recorded && couldRunSteps && rollout.History.StateLosses.Count == 0;
             if (couldKnow && !rollout.Database.HadSince(change, process.StartedAt))
                 rollout.History.Fail(Promises.WaitsCheckTheDatabase, $"{process} is ready without {change}");
         }

@@ -1,0 +1,59 @@
+using System.Data.Common;
+
+namespace AspireElection.Migrations;
+
+/// <summary>What differs between the servers in the statements of <see cref="StepTable"/>.</summary>
+/// <param name="TextType">The type of a text column without a limit.</param>
+/// <param name="FindTable">A query that returns a row if the table exists.</param>
+/// <param name="ListTables">A query for the names of all tables that are not the server's or an extension's.</param>
+internal sealed record StepDialect(string TextType, string FindTable, string ListTables)
+{
+    private const string Table = StepTable.Name;
+
+    private static readonly StepDialect Postgres = new(
+        "text",
+        $"SELECT 1 WHERE has_table_privilege(to_regclass('{Table}'), 'SELECT')",
+        """
+        SELECT relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+        WHERE relkind IN ('r', 'p') AND nspname <> 'information_schema' AND NOT starts_with(nspname, 'pg_')
+            AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (c.tableoid, c.oid, 'e'))
+        """);
+
+    private static readonly StepDialect MySql = new(
+        "text CHARACTER SET utf8mb4",
+        $"SELECT 1 FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = '{Table}'",
+        "SELECT CAST(table_name AS char) FROM information_schema.tables WHERE table_schema = DATABASE()");
+
+    private static readonly StepDialect SqlServer = new(
+        "nvarchar(max)",
+        $"SELECT 1 WHERE OBJECT_ID(N'{Table}', N'U') IS NOT NULL",
+        "SELECT name FROM sys.tables WHERE is_ms_shipped = 0");
+
+    public static StepDialect Sqlite { get; } = new(
+        "text",
+        $"SELECT 1 FROM sqlite_master WHERE name = '{Table}'",
+        "SELECT name FROM sqlite_master WHERE type = 'table' AND substr(name, 1, 7) <> 'sqlite_'");
+
+    /// <summary>Npgsql rewrites named parameters, and an application can turn that off.</summary>
+    public bool HasNamedParameters => !ReferenceEquals(this, Postgres);
+
+    /// <summary>Returns null for another driver, or for a wrapper such as a profiler's.</summary>
+    public static StepDialect? Of(DbConnection connection) => connection.GetType().Name.ToUpperInvariant() switch
+    {
+        "NPGSQLCONNECTION" => Postgres,
+        "MYSQLCONNECTION" => MySql,
+        "SQLCONNECTION" => SqlServer,
+        "SQLITECONNECTION" => Sqlite,
+        _ => null,
+    };
+
+    /// <summary>The drivers of MySQL and SQL Server put their error numbers into the exception's data.</summary>
+    public static bool IsMissingDatabase(Exception? exception) => exception switch
+    {
+        null => false,
+        DbException { SqlState: "3D000" } => true,
+        DbException when exception.Data["Server Error Code"] is 1049 => true,
+        DbException when exception.Data["HelpLink.EvtID"] is "4060" => true,
+        _ => IsMissingDatabase(exception.InnerException),
+    };
+}

@@ -1,0 +1,167 @@
+using System.Data.Common;
+using System.Globalization;
+using AspireElection.Stores;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Migrations;
+
+/// <summary>Accesses <c>election_migration_steps</c> through the service of a step.</summary>
+/// <param name="election">The name of the main election.</param>
+/// <param name="service">The type of a context, a data source or a connection.</param>
+/// <param name="scopes">Creates a scope for each access, so that the step receives an unused service.</param>
+internal sealed class StepTable(string election, Type service, IServiceScopeFactory scopes) : IStepTable
+{
+    public const string Name = "election_migration_steps";
+
+    private const string Columns = "service, ordinal, name, version, succeeded";
+
+    /// <summary>Returns the statement with which an operator adds a row.</summary>
+    public static string DescribeInsert(string election, VersionedStep step) => Insert(
+        Quote(election),
+        FormattableString.Invariant(
+            $"{Quote(step.Service)}, {step.Position}, {Quote(step.Name ?? "")}, {Quote(step.Version)}, 1"));
+
+    public Task<IReadOnlyList<StepRow>?> ReadAsync(CancellationToken cancellationToken) =>
+        UseAsync<IReadOnlyList<StepRow>?>(
+            async session =>
+            {
+                if (!await session.HasTableAsync())
+                    return [];
+
+                var sql = $"SELECT {Columns} FROM {Name} WHERE election = {session.Marker(0)} ORDER BY number";
+                return await session.QueryAsync(sql, ReadRow, election);
+            },
+            ifMissing: () => [],
+            ifUnsupported: null,
+            cancellationToken);
+
+    public Task<bool> IsDatabaseEmptyAsync(CancellationToken cancellationToken) => UseAsync(
+        async session => (await session.QueryAsync(session.Dialect.ListTables, row => row.GetString(0)))
+            .TrueForAll(IsBookkeeping),
+        ifMissing: () => true,
+        ifUnsupported: false,
+        cancellationToken);
+
+    public Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken) => UseAsync(
+        async session =>
+        {
+            try
+            {
+                await AddAsync(session, row);
+                return null;
+            }
+            catch (DbException refused) when (!DatabaseOutage.IsShownBy(refused))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                return refused.Message;
+            }
+        },
+        ifMissing: () => throw new InvalidOperationException($"The database of {service.Name} does not exist."),
+        ifUnsupported: "the database is not supported",
+        cancellationToken);
+
+    private static string Quote(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+
+    private static string Insert(string election, string values) =>
+        $"INSERT INTO {Name} (election, number, {Columns}) SELECT {election}, COALESCE(MAX(number), 0) + 1, " +
+        $"{values} FROM {Name} WHERE election = {election}";
+
+    /// <summary>These tables exist before the first step runs, and have none of the application's data.</summary>
+    private static bool IsBookkeeping(string table) =>
+        EnsureCreatedFilter.IsHidden(table) || table.StartsWith("__EFMigrations", StringComparison.OrdinalIgnoreCase);
+
+    private static StepRow ReadRow(DbDataReader row)
+    {
+        var name = row.GetString(2);
+        var step = new VersionedStep(row.GetString(0), NumberAt(1), name.Length == 0 ? null : name, row.GetString(3));
+        return new(step, HasSucceeded: NumberAt(4) != 0);
+
+        int NumberAt(int column) => Convert.ToInt32(row.GetValue(column), CultureInfo.InvariantCulture);
+    }
+
+    private async Task AddAsync(Session session, StepRow? row)
+    {
+        // A user who may only write to existing tables cannot even run CREATE TABLE IF NOT EXISTS.
+        if (!await session.HasTableAsync())
+        {
+            var text = session.Dialect.TextType;
+            await session.ExecuteAsync(
+                $"CREATE TABLE {Name} (election varchar(128) NOT NULL, number int NOT NULL, service {text} NOT NULL, " +
+                $"ordinal int NOT NULL, name {text} NOT NULL, version {text} NOT NULL, succeeded int NOT NULL, " +
+                "PRIMARY KEY (election, number))");
+        }
+
+        if (row is not ({ } step, var hasSucceeded))
+            return;
+
+        object[] values = [election, step.Service, step.Position, step.Name ?? "", step.Version, hasSucceeded ? 1 : 0];
+        var markers = string.Join(", ", Enumerable.Range(1, values.Length - 1).Select(session.Marker));
+        await session.ExecuteAsync(Insert(session.Marker(0), markers), values);
+    }
+
+    private object Resolve(IServiceProvider services)
+    {
+        var client = services.GetRequiredService(service);
+        return client is DbDataSource source && NpgsqlHosts.OffersChoice(source)
+            ? NpgsqlHosts.Choose(source, "PreferPrimary")
+            : client;
+    }
+
+    private async Task<T> UseAsync<T>(
+        Func<Session, Task<T>> use, Func<T> ifMissing, T ifUnsupported, CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.Start("bookkeeping");
+        await using var scope = scopes.CreateAsyncScope();
+        await using var client = ClientConnection.Of(Resolve(scope.ServiceProvider));
+        // A step may choose its database itself.
+        var hasDatabase = !string.IsNullOrEmpty(client?.Connection.ConnectionString);
+        if (!hasDatabase || StepDialect.Of(client!.Connection) is not { } dialect)
+            return ifUnsupported;
+
+        var isSqlite = ReferenceEquals(dialect, StepDialect.Sqlite);
+        try
+        {
+            // Opening would create the file, which EF Core then takes for an existing database.
+            if (isSqlite && await client.IsMissingForContextAsync(cancellationToken))
+                return ifMissing();
+
+            await client.OpenAsync(cancellationToken);
+        }
+        catch (Exception exception) when (StepDialect.IsMissingDatabase(exception))
+        {
+            return ifMissing();
+        }
+
+        // An in-memory database may not outlast this connection.
+        var isInMemory = isSqlite && !File.Exists(client.Connection.DataSource);
+        return isInMemory ? ifUnsupported : await use(new(client.Connection, dialect, cancellationToken));
+    }
+
+    private sealed record Session(DbConnection Connection, StepDialect Dialect, CancellationToken CancellationToken)
+    {
+        public string Marker(int index) => Dialect.HasNamedParameters ? $"@p{index}" : $"${index + 1}";
+
+        public async Task<bool> HasTableAsync() => (await QueryAsync(Dialect.FindTable, _ => true)).Count > 0;
+
+        public Task ExecuteAsync(string sql, params object[] values) => QueryAsync(sql, _ => true, values);
+
+        public async Task<List<T>> QueryAsync<T>(string sql, Func<DbDataReader, T> read, params object[] values)
+        {
+            await using var command = Connection.CreateCommand();
+            command.CommandText = sql;
+            foreach (var (index, value) in values.Index())
+            {
+                var parameter = command.CreateParameter();
+                parameter.ParameterName = Dialect.HasNamedParameters ? Marker(index) : "";
+                parameter.Value = value;
+                command.Parameters.Add(parameter);
+            }
+
+            List<T> rows = [];
+            await using var reader = await command.ExecuteReaderAsync(CancellationToken);
+            while (await reader.ReadAsync(CancellationToken))
+                rows.Add(read(reader));
+            return rows;
+        }
+    }
+}

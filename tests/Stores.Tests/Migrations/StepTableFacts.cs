@@ -1,0 +1,182 @@
+using System.Data.Common;
+using System.Globalization;
+using AspireElection.Hosting;
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Sql;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Tests.Migrations;
+
+/// <summary>A step with a version converts a price of 5 to cents, after another step has created the table.</summary>
+public abstract class StepTableFacts(SqlDatabase database) : IAsyncLifetime
+{
+    private const string Table = "election_migration_steps";
+
+    private bool _isSchemaBroken;
+
+    private InProcessStore Store { get; set; } = new();
+
+    public async ValueTask InitializeAsync() => await EmptyDatabaseAsync();
+
+    public ValueTask DisposeAsync() => Store.DisposeAsync();
+
+    [Fact]
+    public async Task A_step_is_not_repeated_after_the_store_has_lost_its_data()
+    {
+        await StartAsync();
+
+        await LoseStoreAsync();
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
+    public async Task A_step_runs_again_in_a_new_database()
+    {
+        await StartAsync();
+
+        await EmptyDatabaseAsync();
+        await StartAsync();
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
+    public async Task A_step_runs_in_a_new_database_even_if_the_first_start_has_failed_before_it()
+    {
+        await StartAsync();
+        await EmptyDatabaseAsync();
+        _isSchemaBroken = true;
+        await FailAsync();
+
+        _isSchemaBroken = false;
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Theory]
+    [InlineData(500, "1")]
+    [InlineData(5, "0")]
+    public async Task A_restored_dump_is_refused_until_the_statement_from_the_error_decides(int price, string answer)
+    {
+        await StartAsync();
+        await database.QueryAsync($"DROP TABLE {Table}");
+        await database.QueryAsync($"UPDATE prices SET amount = {price}");
+
+        var error = await FailAsync();
+        Assert.Equal(price, await ReadPriceAsync());
+        var statement = error[error.IndexOf("INSERT", StringComparison.Ordinal)..];
+        await database.QueryAsync(statement.Replace(", 1 FROM", $", {answer} FROM", StringComparison.Ordinal));
+        await StartAsync();
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
+    public async Task A_success_that_only_the_store_has_is_copied_to_the_database()
+    {
+        await StartAsync();
+        await database.QueryAsync($"DROP TABLE {Table}");
+        await RemoveMarksAsync();
+
+        await StartAsync();
+        await LoseStoreAsync();
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
+    public async Task A_step_that_receives_a_name_keeps_its_success_without_the_store()
+    {
+        await StartAsync(name: null);
+
+        await LoseStoreAsync();
+        await StartAsync(name: "cents");
+        await LoseStoreAsync();
+        await StartAsync(name: null);
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    private async Task StartAsync(string? name = "it's in cents")
+    {
+        await using var replica = Create(name);
+        await replica.WaitForAsync();
+    }
+
+    private async Task<int> ReadPriceAsync() =>
+        Convert.ToInt32(await database.QueryAsync("SELECT amount FROM prices"), CultureInfo.InvariantCulture);
+
+    private async Task CreateSchemaAsync()
+    {
+        await database.QueryAsync("CREATE TABLE IF NOT EXISTS prices (amount int)");
+        if (await database.CountAsync("prices") == 0)
+            await database.QueryAsync("INSERT INTO prices VALUES (5)");
+
+        if (_isSchemaBroken)
+            throw new InvalidOperationException("A later statement has failed.");
+    }
+
+    private static async Task ConvertAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        await connection.OpenAsync(cancellationToken);
+        await using var command = connection.CreateCommand();
+        command.CommandText = "UPDATE prices SET amount = amount * 100";
+        await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    private async Task<string> FailAsync()
+    {
+        await using var replica = Create("it's in cents");
+        _ = replica.WaitForAsync();
+        string? error = null;
+        await Wait.UntilAsync(
+            async () => (error = (await replica.StateAsync())?.LastError) is not null, "the migrations fail");
+        return error!;
+    }
+
+    private Replica Create(string? name) => new("node", Store, election =>
+    {
+        election.Services.AddScoped(_ => database.CreateConnection());
+        election.AddMigrations<IServiceProvider>((_, _) => CreateSchemaAsync());
+        if (name is null)
+            election.AddMigrations<DbConnection>(ConvertAsync, "1");
+        else
+            election.AddMigrations<DbConnection>(ConvertAsync, "1", name);
+    });
+
+    private async Task EmptyDatabaseAsync()
+    {
+        await database.QueryAsync("DROP TABLE IF EXISTS prices");
+        await database.QueryAsync($"DROP TABLE IF EXISTS {Table}");
+    }
+
+    private async Task LoseStoreAsync()
+    {
+        await Store.DisposeAsync();
+        Store = new();
+    }
+
+    /// <summary>Leaves the record as a release without marks has written it.</summary>
+    private async Task RemoveMarksAsync()
+    {
+        await using var migrator = new Candidate("shop.migrations", Store, new());
+        var leadership = await migrator.UntilLeadingAsync();
+        await Store.DeleteAsync(leadership.Term, "jobs/migrations/step-marks", default);
+    }
+}
+
+public sealed class SqliteStepTableTests(SqliteDatabase database)
+    : StepTableFacts(database), IClassFixture<SqliteDatabase>;
+
+public sealed class MariaDbStepTableTests(MariaDbDatabase database)
+    : StepTableFacts(database), IClassFixture<MariaDbDatabase>;
+
+public sealed class PostgresStepTableTests(PooledPostgresDatabase database)
+    : StepTableFacts(database), IClassFixture<PooledPostgresDatabase>;
