@@ -49,6 +49,7 @@ internal static class CandidateFactory
                 DefaultDiagnostics.StartProviders(services);
                 services.GetService<AppHostClient>()?.Connect();
             },
+            LogInAsync = token => EarlyLogins.Start(services, election, token),
             IsUnderTest = () => IsUnderTest(services),
             ShutDownAsync = () => ShutDownAsync(services.GetRequiredService<IHost>(), candidate.Context),
         };

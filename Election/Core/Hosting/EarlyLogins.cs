@@ -7,8 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// Logs in to the first database of the migrations while a starting host creates its elections. A driver's first login
-/// is mostly JIT compilation, which can run on a second core.
+/// Logs in to the first database of the migrations while a starting application prepares its elections. A driver's
+/// first login is mostly JIT compilation, which can run on a second core.
 /// </summary>
 internal static class EarlyLogins
 {

@@ -95,7 +95,7 @@ internal sealed partial class Migrator
 
     private TimeProvider Clock => Context.Clock;
 
-    /// <summary>Makes the first steps of a starting host wait for what it has begun concurrently.</summary>
+    /// <summary>Makes the loop wait for what a starting application has begun concurrently.</summary>
     /// <param name="login">A login that is in progress, whose connection the database's check can use.</param>
     /// <param name="startChecks">Fails if a server is unsuitable, in which case nothing may be migrated.</param>
     public void StartAfter(Task login, Task startChecks)

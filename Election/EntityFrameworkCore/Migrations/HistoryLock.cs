@@ -6,7 +6,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Migrations;
 
-/// <summary>Explains a timeout on PostgreSQL that was a wait for EF Core's exclusive lock on its history table.</summary>
+/// <summary>Explains a timeout on PostgreSQL that was a wait for EF Core's lock on its history table.</summary>
 internal static class HistoryLock
 {
     // A later transaction, such as another replica's check, has only been waiting behind the migration. The server

@@ -26,8 +26,8 @@ internal static class SkippedMigrations
 
         throw new InvalidOperationException(
             $"Election '{election}': EF Core would skip the migration {skipped}, because it lacks the attribute " +
-            $"[DbContext(typeof({context.GetType().Name}))] or [Migration(\"id\")]. Restore its Designer file, or add " +
-            "both attributes. If it must not run, delete the class or make it abstract.");
+            $"[DbContext(typeof({context.GetType().Name}))] or [Migration(\"id\")]. Restore its Designer file, or " +
+            "add both attributes. If it must not run, delete the class or make it abstract.");
     }
 
     private static bool MayBelongTo(DbContext context, Type migration)

@@ -138,6 +138,7 @@ public sealed class RefusedScriptTests
     [InlineData("V2.sql", "V1__a.sql")]
     [InlineData("Scripts.R__views.sql", "Scripts.V1__a.sql")]
     [InlineData("reset_test_data.sql", "0001_a.sql")]
+    [InlineData("002.sales.up.sql", "001_sales.up.sql")]
     [InlineData("2_add_backup_1.sql", "1_a.sql")]
     public void A_name_that_the_tool_of_its_folder_runs_is_accepted(string name, string other) =>
         Assert.Single(Parse(new SqlMigration(name, "B;"), new SqlMigration(other, "A;"))[0].Statements);

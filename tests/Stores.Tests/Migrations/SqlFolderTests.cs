@@ -159,7 +159,9 @@ public sealed class SqlFolderTests(PostgresServer postgres) : SqlFileFacts(postg
         // The job's state shows no error while a retry runs.
         var migrator = replica.Node.Work.Workload.Migrator!;
         await Wait.UntilAsync(
-            () => waiting.IsCompleted || migrator.LastError is not null, "the migrations end", within: TimeSpan.FromMinutes(1));
+            () => waiting.IsCompleted || migrator.LastError is not null,
+            "the migrations end",
+            within: TimeSpan.FromMinutes(1));
         return waiting.IsCompletedSuccessfully ? null : migrator.LastError ?? "the wait has failed";
     }
 }

@@ -117,7 +117,8 @@ public sealed class StepDatabaseTests(PostgresServer postgres) : SqlFileFacts(po
         await StartAsync(Store, Add);
         await using var backup = new NpgsqlConnection($"{ConnectionString};Application Name=pg_dump");
         await backup.OpenAsync();
-        await using var share = new NpgsqlCommand("""BEGIN; LOCK "__EFMigrationsHistory" IN ACCESS SHARE MODE""", backup);
+        await using var share =
+            new NpgsqlCommand("""BEGIN; LOCK "__EFMigrationsHistory" IN ACCESS SHARE MODE""", backup);
         await share.ExecuteNonQueryAsync();
 
         await using var blocked = new Replica("node", Store, Add);
@@ -152,7 +153,8 @@ public sealed class StepDatabaseTests(PostgresServer postgres) : SqlFileFacts(po
     private static void SetConnectionStrings(ElectionBuilder election, params (string Name, string Value)[] strings)
     {
         var values = strings.ToDictionary(each => $"ConnectionStrings:{each.Name}", string? (each) => each.Value);
-        election.Services.AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(values).Build());
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
+        election.Services.AddSingleton<IConfiguration>(configuration);
     }
 
     private sealed class Plain(DbContextOptions<Plain> options) : DbContext(options);

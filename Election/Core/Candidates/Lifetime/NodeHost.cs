@@ -20,6 +20,9 @@ internal sealed class NodeHost(IHostApplicationLifetime? lifetime = null, TimeSp
     /// <summary>Called before work runs ahead of the host.</summary>
     public Action? OnEarlyWork { get; init; }
 
+    /// <summary>Begins a login to the database of the migrations. The task never fails.</summary>
+    public Func<CancellationToken, Task> LogInAsync { get; init; } = static _ => Task.CompletedTask;
+
     /// <summary>Stops and disposes the host, if the application has abandoned it.</summary>
     public Func<Task>? ShutDownAsync { get; init; }
 

@@ -53,7 +53,7 @@ internal enum SchemaDemand
 {
     None,
 
-    /// <summary>A follower's work needs a success of its build, and the leader has had its turn to provide one.</summary>
+    /// <summary>A follower's work needs a success of its build, and the leader has had its turn.</summary>
     Success,
 
     /// <summary>The host, a caller or the leader needs a database that is up to date.</summary>

@@ -67,10 +67,13 @@ internal sealed class StoreProbe(
             return false;
 
         _reading = null;
-        Error = reading.IsCompletedSuccessfully ? null : Describe(reading.Exception?.InnerException);
-        if (Error is not null)
+        if (!reading.IsCompletedSuccessfully)
+        {
+            Error = Describe(reading.Exception?.InnerException ?? new TaskCanceledException());
             return false;
+        }
 
+        Error = null;
         Record = reading.Result;
         ReadUnder = _readingUnder;
         _unansweredSince = null;
@@ -102,8 +105,8 @@ internal sealed class StoreProbe(
     }
 
     /// <summary>Omits the message of a driver's exception, because it may quote the connection string.</summary>
-    private string Describe(Exception? exception) => exception is StoreUnavailableException
+    private string Describe(Exception exception) => exception is StoreUnavailableException
         ? exception.Message
-        : $"reading from the {context.Store.Kind} store failed with " +
-            $"{exception?.GetType().Name ?? nameof(OperationCanceledException)}; check its address and that it is running";
+        : $"reading from the {context.Store.Kind} store failed with {exception.GetType().Name}; " +
+            "check its address and that it is running";
 }

@@ -89,7 +89,8 @@ internal sealed partial class FileNames(IEnumerable<string> names, RollbackFiles
         if (!FlywayName().IsMatch(name) && !IsCallback(name) && HasFlywayNames)
             return "other files have Flyway's names, such as V1__orders.sql, and Flyway would ignore this one";
 
-        return !PairName().IsMatch(name) && HasPairNames
+        // Other runners use that ending too, after any kind of version.
+        return !name.EndsWith(".up.sql", StringComparison.OrdinalIgnoreCase) && HasPairNames
             ? "other files have the names of golang-migrate, such as 1_orders.up.sql, which would ignore this one"
             : null;
     }

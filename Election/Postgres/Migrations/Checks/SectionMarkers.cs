@@ -3,7 +3,7 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Migrations;
 
-/// <summary>Refuses a file of which a part would be skipped because of a marker that its tool does not accept.</summary>
+/// <summary>Refuses a file that would be partly skipped because of a marker that its tool does not accept.</summary>
 internal static partial class SectionMarkers
 {
     public static void ThrowIfDoubtful(SqlMigration file, IReadOnlyList<SqlComment> comments)
@@ -26,8 +26,8 @@ internal static partial class SectionMarkers
                 SqlCheck.Section,
                 file.LineAt(doubtful.Position),
                 "neither goose, dbmate nor sql-migrate accepts this section marker, so it is unclear whether the SQL " +
-                $"after line {file.LineAt(comment.Position)} is a rollback. Correct the marker, or reword it if it is " +
-                "a comment. As it is, that SQL is skipped");
+                $"after line {file.LineAt(comment.Position)} is a rollback. Correct the marker, or reword it if " +
+                "it is a comment. As it is, that SQL is skipped");
             return;
         }
     }
