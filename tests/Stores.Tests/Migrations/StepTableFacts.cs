@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Globalization;
-using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Sql;

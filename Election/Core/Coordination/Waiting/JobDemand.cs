@@ -1,4 +1,3 @@
-using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Timing;
 

@@ -143,7 +143,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
 
         public async Task<bool> HasTableAsync() => (await QueryAsync(Dialect.FindTable, _ => true)).Count > 0;
 
-        public Task ExecuteAsync(string sql, params object[] values) => QueryAsync(sql, _ => true, values);
+        public async Task ExecuteAsync(string sql, params object[] values) => await QueryAsync(sql, _ => true, values);
 
         public async Task<List<T>> QueryAsync<T>(string sql, Func<DbDataReader, T> read, params object[] values)
         {
