@@ -4,8 +4,8 @@ using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
-// The loop collects what has happened, lets MigrationRules decide, and begins what that decision asks for. It never
-// waits for a server or a step, so an outage of one cannot hide the answer of another.
+// The loop collects what has happened, lets MigrationRules decide, and begins what that decision asks for. It awaits
+// no read or check, so one server's outage cannot hide the other's response. It decides nothing during a run.
 internal sealed partial class Migrator
 {
     private const string NoServicesYet =
@@ -95,7 +95,7 @@ internal sealed partial class Migrator
             await OnRunEndedAsync(await _run);
 
         var previous = _store.Record;
-        var wasUnavailable = _store.Answer == StoreAnswer.Unavailable;
+        var wasUnavailable = _store.Finding == StoreFinding.Unavailable;
         _database.Collect();
         if (!_store.Collect())
             return;
@@ -134,8 +134,8 @@ internal sealed partial class Migrator
             IsSettled = _hasSucceeded || Settled.IsCompleted,
             HasReadRecord = _store.Record is not null,
             IsRecorded = _isRecorded,
-            Store = _store.Answer,
-            Database = _database.Answer,
+            Store = _store.Finding,
+            Database = _database.Finding,
             IsNew = Clock.GetElapsedTime(_startedAt) < NewProcessTime,
             IsBackingOff = Clock.GetTimestamp() < _retryAt && request == _attemptedRequest,
         };
@@ -169,6 +169,10 @@ internal sealed partial class Migrator
         await releasing;
         if (decision.StartsWork && IsPending)
         {
+            // A follower that only needed a success stops retrying.
+            if (!_mustVerify)
+                OnSucceeded();
+
             Context.Lifetime.OnMigrated();
             _migrated.SetResult();
         }
@@ -199,7 +203,7 @@ internal sealed partial class Migrator
         if (!needsRecordNow && Clock.GetTimestamp() < _nextReadAt)
             return;
 
-        var isAwaited = _mustVerify || (IsPending && (_isNeededByWork || facts.Store == StoreAnswer.Running));
+        var isAwaited = _mustVerify || (IsPending && (_isNeededByWork || facts.Store == StoreFinding.Running));
         _nextReadAt = Clock.After(isAwaited ? PollInterval : Context.Times.RetryPeriod);
         OnReading?.Invoke();
         _store.Read(held, _stopping.Token);
@@ -292,7 +296,7 @@ internal sealed partial class Migrator
         if (LastError is not null && Clock.GetTimestamp() < _retryAt)
             return $"the last attempt failed and will be retried: {LastError}";
 
-        var isSlow = _database.Answer is DatabaseAnswer.Slow or DatabaseAnswer.Stalled;
+        var isSlow = _database.Finding is DatabaseFinding.Slow or DatabaseFinding.Stalled;
         return _lease.Obstacle ?? (isSlow ? "the database has not responded yet" : null);
     }
 

@@ -5,7 +5,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
-/// <summary>The migrations of one process: who waits for them, and how far they are.</summary>
+/// <summary>The migrations of one process: the waits for them, and their progress.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and late callers read its token.")]
 internal sealed partial class Migrator
 {

@@ -9,8 +9,8 @@ public sealed class MigrationRulesTests
     [
         .. from evidence in Enum.GetValues<StepEvidence>()
            from demand in Enum.GetValues<SchemaDemand>()
-           from store in Enum.GetValues<StoreAnswer>()
-           from database in Enum.GetValues<DatabaseAnswer>()
+           from store in Enum.GetValues<StoreFinding>()
+           from database in Enum.GetValues<DatabaseFinding>()
            from flags in Enumerable.Range(0, 256)
            let facts = new MigrationFacts
            {
@@ -33,22 +33,22 @@ public sealed class MigrationRulesTests
 
     [Fact]
     public void A_wait_returns_only_after_a_run_or_a_check_that_found_nothing_pending() => AssertAlways(
-        (facts, decision) => !decision.IsVerified || facts.IsSettled || facts.Database == DatabaseAnswer.UpToDate);
+        (facts, decision) => !decision.IsVerified || facts.IsSettled || facts.Database == DatabaseFinding.UpToDate);
 
     [Fact]
     public void An_active_host_never_starts_on_a_database_that_shows_something_pending() => AssertAlways(
         (facts, decision) => !decision.StartsHost ||
-            facts is not { IsPassive: false, IsSettled: false, Database: DatabaseAnswer.Pending });
+            facts is not { IsPassive: false, IsSettled: false, Database: DatabaseFinding.Pending });
 
     [Fact]
-    public void A_host_starts_without_an_answer_only_if_its_build_has_migrated_before() => AssertAlways(
+    public void A_host_starts_unverified_only_if_its_build_has_migrated_before() => AssertAlways(
         (facts, decision) => !decision.StartsHost || decision.IsVerified || facts.IsPassive || facts.IsRecorded);
 
     [Fact]
     public void A_check_that_a_run_may_be_blocking_starts_no_host() => AssertAlways(
         (facts, decision) => !decision.StartsHost ||
-            facts is not { IsPassive: false, IsSettled: false, Database: DatabaseAnswer.Stalled } ||
-            facts.Store is not (StoreAnswer.Running or StoreAnswer.Unavailable));
+            facts is not { IsPassive: false, IsSettled: false, Database: DatabaseFinding.Stalled } ||
+            facts.Store is not (StoreFinding.Running or StoreFinding.Unavailable));
 
     [Fact]
     public void A_step_for_each_start_always_precedes_an_active_host() => AssertAlways(
@@ -83,7 +83,7 @@ public sealed class MigrationRulesTests
         decision.Migrates || decision.IsSettled || facts is not
         {
             Demand: SchemaDemand.Verification,
-            Database: DatabaseAnswer.Pending,
+            Database: DatabaseFinding.Pending,
             HasReadRecord: true,
             IsPassive: false,
             IsBackingOff: false,
@@ -94,7 +94,7 @@ public sealed class MigrationRulesTests
         decision is { IsVerified: true, ReadsStore: false, Migrates: false } || facts is not
         {
             Evidence: StepEvidence.Database,
-            Database: DatabaseAnswer.UpToDate,
+            Database: DatabaseFinding.UpToDate,
             HasNodeStarted: false,
             HasRequest: false,
         });
@@ -106,8 +106,8 @@ public sealed class MigrationRulesTests
 
     private static bool IsPossible(MigrationFacts facts)
     {
-        var hasAnswer = facts.Store > StoreAnswer.Unavailable || facts.IsRecorded;
-        var isConsistent = facts.HasReadRecord ? facts.Store != StoreAnswer.Unknown : !hasAnswer;
+        var hasFinding = facts.Store > StoreFinding.Unavailable || facts.IsRecorded;
+        var isConsistent = facts.HasReadRecord ? facts.Store != StoreFinding.Unknown : !hasFinding;
         return isConsistent && facts is not { IsPassive: true, HasRequest: true };
     }
 

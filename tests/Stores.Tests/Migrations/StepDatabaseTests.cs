@@ -61,6 +61,35 @@ public sealed class StepDatabaseTests(PostgresServer postgres) : SqlFileFacts(po
     }
 
     [Fact]
+    public async Task A_step_may_use_a_role_that_an_earlier_step_creates()
+    {
+        var grant = $"CREATE ROLE {Database} LOGIN PASSWORD 'x' SUPERUSER";
+
+        await StartAsync(Store, election =>
+        {
+            election.Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+            AddContext(election, $"{ConnectionString};Username={Database};Password=x");
+            election.AddSqlMigrations(_ => [new("1.sql", $"{Prices}; {grant}")])
+                .AddMigrations<Plain>((shop, token) => shop.Database.ExecuteSqlRawAsync(Convert, token), "1");
+        });
+
+        Assert.Equal(10_000, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Fact]
+    public async Task Steps_for_two_databases_may_have_files_with_the_same_name()
+    {
+        await StartAsync(Store, election =>
+        {
+            SetConnectionStrings(election, ("shop", ConnectionString), ("billing", $"{ConnectionString}_billing"));
+            election.AddSqlMigrations(_ => Files, options => options.Database = "shop")
+                .AddSqlMigrations(_ => [new("1.sql", "CREATE TABLE bills ()")], step => step.Database = "billing");
+        });
+
+        Assert.Equal(0L, await Postgres.QueryAsync("SELECT count(*) FROM bills", $"{Database}_billing"));
+    }
+
+    [Fact]
     public async Task SQL_files_create_the_first_schema_of_their_search_path_with_any_store()
     {
         ReplicaConnectionString = $"{ConnectionString};Search Path=acme";

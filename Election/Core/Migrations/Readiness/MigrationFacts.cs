@@ -24,9 +24,9 @@ internal readonly record struct MigrationFacts
     /// <summary>Whether any read has shown that this build's migrations have succeeded.</summary>
     public bool IsRecorded { get; init; }
 
-    public StoreAnswer Store { get; init; }
+    public StoreFinding Store { get; init; }
 
-    public DatabaseAnswer Database { get; init; }
+    public DatabaseFinding Database { get; init; }
 
     /// <summary>Whether the process is so new that another one may still migrate a replaced database.</summary>
     public bool IsNew { get; init; }
@@ -48,7 +48,7 @@ internal enum StepEvidence
     Run,
 }
 
-/// <summary>Who waits for the migrations. The demand only grows.</summary>
+/// <summary>What the waiting code needs of the migrations. The demand only grows.</summary>
 internal enum SchemaDemand
 {
     None,
@@ -61,7 +61,7 @@ internal enum SchemaDemand
 }
 
 /// <summary>What the store has last responded about the latest run of any build.</summary>
-internal enum StoreAnswer
+internal enum StoreFinding
 {
     Unknown,
 
@@ -75,7 +75,7 @@ internal enum StoreAnswer
 }
 
 /// <summary>What the databases have last responded.</summary>
-internal enum DatabaseAnswer
+internal enum DatabaseFinding
 {
     /// <summary>No check has begun, or the first one has just begun.</summary>
     Unknown,

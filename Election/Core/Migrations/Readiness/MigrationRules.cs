@@ -28,19 +28,19 @@ internal static class MigrationRules
 {
     public static MigrationDecision Decide(MigrationFacts facts)
     {
-        var isUpToDate = facts.Database == DatabaseAnswer.UpToDate;
+        var isUpToDate = facts.Database == DatabaseFinding.UpToDate;
         var isSettled = facts.IsSettled || (isUpToDate && HasNothingToRecord(facts));
         var isVerified = isSettled || (isUpToDate && facts.Evidence == StepEvidence.Database);
         var checksDatabase = !isVerified && NeedsCheck(facts);
         // A process that is starting spends most of its time on JIT compilation, so concurrent work would delay it. And
         // each start of work reloads the database's types.
-        var expectsAnswer = checksDatabase && facts.Database == DatabaseAnswer.Unknown;
+        var expectsResult = checksDatabase && facts.Database == DatabaseFinding.Unknown;
         var leavesStoreAlone = !facts.HasNodeStarted && !facts.HasRequest &&
-            facts.Evidence == StepEvidence.Database && (expectsAnswer || isVerified);
+            facts.Evidence == StepEvidence.Database && (expectsResult || isVerified);
         return new()
         {
             StartsHost = isVerified || facts.IsPassive || OutlastsOutage(facts),
-            StartsWork = isSettled || (facts.IsRecorded && !expectsAnswer),
+            StartsWork = isSettled || (facts.IsRecorded && !expectsResult),
             IsVerified = isVerified,
             IsSettled = isSettled,
             ReadsStore = !leavesStoreAlone && (facts.HasRequest || (!isSettled && FollowsRecord(facts))),
@@ -61,17 +61,17 @@ internal static class MigrationRules
         if (facts.Evidence == StepEvidence.Run)
             return false;
 
-        return facts.Store == StoreAnswer.Unavailable ||
-            (facts.IsRecorded && facts.Store is StoreAnswer.Done or StoreAnswer.Running);
+        return facts.Store == StoreFinding.Unavailable ||
+            (facts.IsRecorded && facts.Store is StoreFinding.Done or StoreFinding.Running);
     }
 
     private static bool NeedsCheck(MigrationFacts facts)
     {
-        if (facts.Demand != SchemaDemand.Verification || facts.Database == DatabaseAnswer.UpToDate)
+        if (facts.Demand != SchemaDemand.Verification || facts.Database == DatabaseFinding.UpToDate)
             return false;
 
-        var hasNoAnswer = facts.Database < DatabaseAnswer.Unavailable;
-        if (hasNoAnswer && facts.Evidence == StepEvidence.Database)
+        var hasNoResult = facts.Database < DatabaseFinding.Unavailable;
+        if (hasNoResult && facts.Evidence == StepEvidence.Database)
             return true;
 
         // A node that can run the steps does that instead of repeating its check.
@@ -81,21 +81,21 @@ internal static class MigrationRules
         if (facts.Evidence == StepEvidence.Run)
             return false;
 
-        return facts.Store == StoreAnswer.Unavailable || (hasNoAnswer && facts.IsRecorded);
+        return facts.Store == StoreFinding.Unavailable || (hasNoResult && facts.IsRecorded);
     }
 
     /// <summary>A build that has migrated before restarts while its database is down.</summary>
     private static bool OutlastsOutage(MigrationFacts facts)
     {
-        var isFrozen = facts is { Database: DatabaseAnswer.Stalled, Store: StoreAnswer.Done or StoreAnswer.NotDone };
-        var isDown = isFrozen || facts.Database == DatabaseAnswer.Unavailable;
+        var isFrozen = facts is { Database: DatabaseFinding.Stalled, Store: StoreFinding.Done or StoreFinding.NotDone };
+        var isDown = isFrozen || facts.Database == DatabaseFinding.Unavailable;
         return isDown && facts.IsRecorded && facts.Evidence != StepEvidence.Run;
     }
 
     /// <summary>An idle follower has to reload the database's types after another node's run.</summary>
     private static bool FollowsRecord(MigrationFacts facts) =>
         facts.Demand == SchemaDemand.Verification || !facts.IsRecorded || facts.IsNew ||
-        facts.Store == StoreAnswer.Running;
+        facts.Store == StoreFinding.Running;
 
     private static bool MayRun(MigrationFacts facts) => facts.HasReadRecord && !facts.IsPassive && !facts.IsBackingOff;
 
@@ -103,6 +103,6 @@ internal static class MigrationRules
     {
         SchemaDemand.None => false,
         SchemaDemand.Success => !facts.IsRecorded,
-        _ => !facts.IsRecorded || facts.Evidence == StepEvidence.Run || facts.Database >= DatabaseAnswer.Unavailable,
+        _ => !facts.IsRecorded || facts.Evidence == StepEvidence.Run || facts.Database >= DatabaseFinding.Unavailable,
     };
 }

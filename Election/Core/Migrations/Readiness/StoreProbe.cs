@@ -18,7 +18,7 @@ internal sealed class StoreProbe(
 
     private Task<MigrationRecord>? _reading;
     private Leadership? _readingUnder;
-    private long? _unansweredSince;
+    private long? _pendingSince;
 
     /// <summary>The result of the last read that has succeeded, or null.</summary>
     public MigrationRecord? Record { get; private set; }
@@ -29,21 +29,21 @@ internal sealed class StoreProbe(
     /// <summary>Why the last read has failed, or null.</summary>
     public string? Error { get; private set; }
 
-    public StoreAnswer Answer
+    public StoreFinding Finding
     {
         get
         {
-            if (_unansweredSince is { } since && context.Clock.GetElapsedTime(since) >= OutageTime)
-                return StoreAnswer.Unavailable;
+            if (_pendingSince is { } since && context.Clock.GetElapsedTime(since) >= OutageTime)
+                return StoreFinding.Unavailable;
 
             if (Record is null)
-                return StoreAnswer.Unknown;
+                return StoreFinding.Unknown;
 
             return Record.Job.State?.Status switch
             {
-                LeaderJobStatus.Done => StoreAnswer.Done,
-                LeaderJobStatus.Running => StoreAnswer.Running,
-                _ => StoreAnswer.NotDone,
+                LeaderJobStatus.Done => StoreFinding.Done,
+                LeaderJobStatus.Running => StoreFinding.Running,
+                _ => StoreFinding.NotDone,
             };
         }
     }
@@ -54,7 +54,7 @@ internal sealed class StoreProbe(
         if (_reading is not null)
             return;
 
-        _unansweredSince ??= context.Clock.GetTimestamp();
+        _pendingSince ??= context.Clock.GetTimestamp();
         _readingUnder = lease;
         _reading = ReadAsync(holdsLease: lease is not null, stopping);
         wake.SetAfter(_reading);
@@ -76,7 +76,7 @@ internal sealed class StoreProbe(
         Error = null;
         Record = reading.Result;
         ReadUnder = _readingUnder;
-        _unansweredSince = null;
+        _pendingSince = null;
         return true;
     }
 

@@ -66,8 +66,8 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
         ThrowIfEnding(term);
         term.Leadership.PoolUsage.Track();
         var token = _cancellation.Token;
-        var versions = new VersionedRun(job.VersionedSteps, term, record.OwnSteps, token);
-        await versions.DecideAsync(repeatsAll: request is not null);
+        var versions = new VersionedRun(job.VersionedSteps, term, record.OwnSteps, request is not null, token);
+        await versions.DecideAsync();
         foreach (var step in job.Steps)
             await step.CheckAsync(job.Steps, token);
 
@@ -82,7 +82,7 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
                 await types.ReloadAsync();
 
             var mustRepeat = request?.HasRepeated(step) == false;
-            if (versions.HasSucceeded(step) && !mustRepeat)
+            if (await versions.HasSucceededAsync(step) && !mustRepeat)
             {
                 await versions.OnSkippedAsync(step);
                 continue;

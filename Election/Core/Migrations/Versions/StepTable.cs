@@ -112,29 +112,38 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
     {
         using var untraced = Untraced.Start("bookkeeping");
         await using var scope = scopes.CreateAsyncScope();
-        await using var client = ClientConnection.Of(Resolve(scope.ServiceProvider));
-        // A step may choose its database itself.
-        var hasDatabase = !string.IsNullOrEmpty(client?.Connection.ConnectionString);
-        if (!hasDatabase || StepDialect.Of(client!.Connection) is not { } dialect)
-            return ifUnsupported;
-
-        var isSqlite = ReferenceEquals(dialect, StepDialect.Sqlite);
+        ClientConnection? client = null;
         try
         {
+            // The application's factory may open the connection.
+            client = ClientConnection.Of(Resolve(scope.ServiceProvider));
+            // A step may choose its database itself.
+            var hasDatabase = !string.IsNullOrEmpty(client?.Connection.ConnectionString);
+            if (!hasDatabase || StepDialect.Of(client!.Connection) is not { } dialect)
+                return ifUnsupported;
+
             // Opening would create the file, which EF Core then takes for an existing database.
+            var isSqlite = ReferenceEquals(dialect, StepDialect.Sqlite);
             if (isSqlite && await client.IsMissingForContextAsync(cancellationToken))
                 return ifMissing();
 
             await client.OpenAsync(cancellationToken);
+            // An in-memory database may not outlast this connection.
+            var isInMemory = isSqlite && !File.Exists(client.Connection.DataSource);
+            return isInMemory ? ifUnsupported : await use(new(client.Connection, dialect, cancellationToken));
         }
-        catch (Exception exception) when (StepDialect.IsMissingDatabase(exception))
+        catch (Exception exception)
         {
+            if (!await StepDialect.IsDatabaseMissingAsync(exception, client?.Connection, cancellationToken))
+                throw;
+
             return ifMissing();
         }
-
-        // An in-memory database may not outlast this connection.
-        var isInMemory = isSqlite && !File.Exists(client.Connection.DataSource);
-        return isInMemory ? ifUnsupported : await use(new(client.Connection, dialect, cancellationToken));
+        finally
+        {
+            if (client is not null)
+                await client.DisposeAsync();
+        }
     }
 
     private sealed record Session(DbConnection Connection, StepDialect Dialect, CancellationToken CancellationToken)

@@ -20,27 +20,31 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
 
     public bool IsEmpty => _identities.Count == 0;
 
+    /// <summary>The steps of each service type, which share a database.</summary>
+    public IEnumerable<List<IMigrationStep>> ByService =>
+        _identities.Keys.GroupBy(step => step.VersionedName, (_, service) => service.ToList());
+
     private IEnumerable<IGrouping<string, VersionedStep>> Services => _identities.Values.GroupBy(step => step.Service);
 
     public VersionedStep IdentityOf(IMigrationStep step) => _identities[step];
 
-    /// <summary>Whether the step's database had its own row for it, as of the last <see cref="JudgeAsync"/>.</summary>
-    public bool HasRow(IMigrationStep step) => _inDatabase.GetValueOrDefault(step) == StepInDatabase.Succeeded;
+    /// <summary>What the step's database had about it when it was last read or written.</summary>
+    public StepInDatabase FindInDatabase(IMigrationStep step) => _inDatabase.GetValueOrDefault(step);
 
-    /// <summary>Whether the step's database could have a row for it, as of the last <see cref="JudgeAsync"/>.</summary>
-    public bool MayHaveRow(IMigrationStep step) => _inDatabase.GetValueOrDefault(step) != StepInDatabase.Unsupported;
+    public bool HasSucceededByStore(IMigrationStep step) => _known.HasSucceeded(_identities[step]);
 
     public bool IsOnlyInStore(IMigrationStep step) => _known.Find(_identities[step]) == StepInStore.StoreOnly;
 
-    /// <summary>Reads the steps' databases, and decides about each step.</summary>
-    public async Task<Dictionary<IMigrationStep, StepVerdict>> JudgeAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the database of one of <see cref="ByService"/>, and decides about its steps.</summary>
+    public async Task<Dictionary<IMigrationStep, StepVerdict>> JudgeAsync(
+        List<IMigrationStep> service, CancellationToken cancellationToken)
     {
-        foreach (var service in _identities.Keys.Where(step => step.Table is not null).GroupBy(s => s.VersionedName))
-            await ReadDatabaseAsync([.. service], cancellationToken);
+        if (service[0].Table is not null)
+            await ReadDatabaseAsync(service, cancellationToken);
 
-        return _identities.Keys.ToDictionary(step => step, step => _unrecorded.ContainsKey(step)
+        return service.ToDictionary(step => step, step => _unrecorded.ContainsKey(step)
             ? StepVerdict.Unrecorded
-            : StepRules.Decide(_known.Find(_identities[step]), _inDatabase.GetValueOrDefault(step)));
+            : StepRules.Decide(_known.Find(_identities[step]), FindInDatabase(step)));
     }
 
     public void Remember(MigrationRecord record)
@@ -83,9 +87,11 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
         return succeeded.Aggregate(known, (records, step) => records.WithSuccess(step));
     });
 
+    public void OnOwed(IMigrationStep step) => _inDatabase[step] = StepInDatabase.Owed;
+
     public void OnSucceeded(IMigrationStep step)
     {
-        if (MayHaveRow(step))
+        if (FindInDatabase(step) != StepInDatabase.Unsupported)
             _unrecorded[step] = true;
 
         Update(known => known.WithSuccess(_identities[step]));
@@ -100,8 +106,6 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
         return Update(known => known.WithMark(_identities[step], place));
     }
 
-    /// <param name="service">The steps of one service type, which share a database.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     private async Task ReadDatabaseAsync(List<IMigrationStep> service, CancellationToken cancellationToken)
     {
         IReadOnlyList<StepRow>? rows = null;

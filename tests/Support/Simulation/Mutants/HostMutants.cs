@@ -44,7 +44,7 @@ internal static class HostMutants
         new(HostPromises.StopsEndInTime, new(
             "a shutdown waits for hung work without a limit",
             "the process outlasts its shutdown timeout",
-            new Edit(LeaderLoop, "if (KeepsHungPartition)", "if (true)"))),
+            new Edit(LeaderLoop, "if (running.Count > 0 && KeepsHungPartition)", "if (true)"))),
         new(HostPromises.StopsEndInTime, new(
             "every stop lasts until the shutdown timeout",
             "a process whose work has ended delays the deployment",

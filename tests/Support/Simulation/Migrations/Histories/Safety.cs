@@ -49,7 +49,7 @@ internal sealed class Safety(Rollout rollout)
         foreach (var change in process.Build.Changes)
         {
             var couldKnow = change.Kind == StepKind.Checked || (change.Kind == StepKind.Unchecked && couldRunSteps);
-            // After a loss of data, a build's success can stand for that of its steps.
+            // After a loss of data, a build's success can imply that of its steps.
             couldKnow |= change.Kind == StepKind.Recorded && couldRunSteps && rollout.History.StateLosses.Count == 0;
             if (couldKnow && !rollout.Database.HadSince(change, process.StartedAt))
                 rollout.History.Fail(Promises.WaitsCheckTheDatabase, $"{process} is ready without {change}");
