@@ -23,18 +23,20 @@ public sealed class RecoveryTests : RecoveryFacts
     [InlineData(false)]
     public async Task After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire(bool released)
     {
-        var (one, before) = await LeadAsync(LeaseDuration, released);
+        // On a busy machine, the recovery alone would outlast a shorter lease.
+        var leaseDuration = TimeSpan.FromSeconds(8);
+        var (one, before) = await LeadAsync(leaseDuration, released);
         var start = await Server.QueryAsync("SELECT pg_postmaster_start_time()");
         var faultAt = Clock.GetTimestamp();
         var checkpointer = await PidOfAsync("checkpointer");
         Signal.Send(checkpointer, Signal.Kill);
         // Until the postmaster notices the crash, the server keeps running and may grant a released lease immediately.
         await Until(() => IsReplacedAsync(checkpointer), "the server has recovered");
-        await AssertNextTermAsync(Server.ConnectionString, before, faultAt, LeaseDuration, immediately: false);
+        await AssertNextTermAsync(Server.ConnectionString, before, faultAt, leaseDuration, immediately: false);
         Assert.Equal(start, await Server.QueryAsync("SELECT pg_postmaster_start_time()"));
         Assert.Equal(
             RenewAnswer.Lost,
-            await one.RenewAsync(before, LeaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
+            await one.RenewAsync(before, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 
     [Fact]
