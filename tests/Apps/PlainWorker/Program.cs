@@ -23,7 +23,12 @@ Task WorkAsync(string name) => File.Exists(Path.Combine(folder, $"{name}.fails")
     ? throw new IOException($"The <b>{name}</b> server is down.")
     : Task.CompletedTask;
 
-internal sealed class Scheduler : BackgroundService
+internal sealed class Scheduler(IConfiguration configuration) : BackgroundService
 {
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.Delay(-1, stoppingToken);
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var path = Path.Combine(configuration["Folder"]!, $"scheduler-{Environment.ProcessId}.started");
+        await File.WriteAllTextAsync(path, "", stoppingToken);
+        await Task.Delay(Timeout.Infinite, stoppingToken);
+    }
 }

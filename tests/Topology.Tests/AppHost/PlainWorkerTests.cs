@@ -71,6 +71,9 @@ public sealed class PlainWorkerTests : IAsyncLifetime
         for (var resignations = 0; resignations < 2; resignations++)
         {
             var (ended, process) = (leader.Replica, Property(leader.Replica, "executable.pid"));
+            // A leader that resigns before its service has started has no reason to exit.
+            var started = Path.Combine(folder.FullName, $"scheduler-{process}.started");
+            await Wait.UntilTrueAsync("the service runs", Wait.Startup, () => File.Exists(started) ? null : "no file");
             await RunAsync(ended, "resign-mail");
             leader = await WaitForLeaderAsync("election.mail", after: leader.Term);
 
