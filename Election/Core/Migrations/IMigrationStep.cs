@@ -39,6 +39,13 @@ internal interface IMigrationStep
     Task<bool> IsUpToDateAsync(CancellationToken cancellationToken);
 
     /// <summary>
+    /// Does the work of a run that needs no database, while the lease is being acquired. The run repeats what fails.
+    /// </summary>
+    void Prepare()
+    {
+    }
+
+    /// <summary>
     /// Throws if the migration step would refuse to run, so that the steps before it are not applied either.
     /// </summary>
     Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken) => Task.CompletedTask;

@@ -17,6 +17,7 @@ internal sealed partial class Migrator
     private static readonly JobRetry Retry = new() { MaxDelay = TimeSpan.FromSeconds(30) };
 
     private Task<JobResult>? _run;
+    private Task? _preparation;
     private RepeatRequest? _attemptedRequest;
     private WaitLog? _log;
     private bool _isRecorded;
@@ -71,6 +72,9 @@ internal sealed partial class Migrator
         await PublishAsync(decision, releasing: decision.Migrates ? Task.CompletedTask : _lease.ReleaseAsync());
         if (decision.ChecksDatabase)
             _database.Check(() => IsUpToDateAsync(facts.IsPassive ? _store.Record : null));
+
+        if (facts is { Database: DatabaseFinding.Pending, IsPassive: false })
+            _preparation ??= Context.Threads.StartLongRunning(_job.PrepareAsync);
 
         var mayUseStore = _startChecks.IsCompletedSuccessfully || facts.HasNodeStarted;
         if (decision.Migrates && mayUseStore)
@@ -166,7 +170,6 @@ internal sealed partial class Migrator
         if (hasNewSchema)
             await _types.ReloadAsync();
 
-        await releasing;
         if (decision.StartsWork && IsPending)
         {
             // A follower that only needed a success stops retrying.
@@ -177,6 +180,10 @@ internal sealed partial class Migrator
             _migrated.SetResult();
         }
 
+        if (decision.StartsHost)
+            _hostMayStart.TrySetResult();
+
+        await releasing;
         if (decision.IsSettled && !Settled.IsCompleted)
         {
             OnSucceeded();
@@ -186,9 +193,6 @@ internal sealed partial class Migrator
 
         if (decision.IsVerified)
             _verified.TrySetResult();
-
-        if (decision.StartsHost)
-            _hostMayStart.TrySetResult();
     }
 
     private async Task<bool> IsUpToDateAsync(MigrationRecord? ofPassiveNode)
@@ -215,6 +219,7 @@ internal sealed partial class Migrator
             _failures = 0;
 
         _attemptedRequest = request;
+        await Task.WhenAny(_preparation ??= Task.CompletedTask);
         try
         {
             return await _lease.RunAsync(async code =>

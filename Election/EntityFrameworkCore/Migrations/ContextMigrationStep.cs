@@ -82,6 +82,20 @@ internal sealed class ContextMigrationStep : IMigrationStep
     public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) =>
         !_hasSchema || !await IsolatedTask.Start(() => HasPendingAsync(cancellationToken));
 
+    /// <summary>EF Core compares the model before it migrates, and caches most of that work.</summary>
+    public void Prepare()
+    {
+        if (HasSharedConnection)
+            return;
+
+        using var scope = _createContext();
+        if (scope.Context.Database.IsRelational())
+        {
+            _ = scope.Context.Database.HasPendingModelChanges();
+            _ = new ContextMigration(scope.Context, scope.Context.Database.GetMigrations().Last()).Commands;
+        }
+    }
+
     public async Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken)
     {
         // The step checks its history when it runs, which is early enough if no other step precedes it.

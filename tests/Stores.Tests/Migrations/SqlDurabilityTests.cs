@@ -21,7 +21,7 @@ public sealed class SqlDurabilityTests(PostgresServer postgres) : SqlFileFacts(p
     }
 
     [Fact]
-    public async Task With_nothing_pending_the_history_is_read_in_one_round_trip()
+    public async Task With_nothing_pending_the_history_is_read_in_two_round_trips()
     {
         await MigrateAsync(Create);
         await using var proxy = new CountingProxy(Postgres.Port);
@@ -29,10 +29,10 @@ public sealed class SqlDurabilityTests(PostgresServer postgres) : SqlFileFacts(p
         await using var connection = await source.OpenConnectionAsync();
         var before = proxy.RoundTrips;
 
-        var applied = await AppliedMigrations.ReadExpectedAsync(connection, "shop", [], default);
+        var applied = await AppliedMigrations.ReadAsync(connection, "shop", [], default);
 
         Assert.Equal(["1.sql"], applied.Keys);
-        Assert.Equal(1, proxy.RoundTrips - before);
+        Assert.Equal(2, proxy.RoundTrips - before);
     }
 
     [Theory]

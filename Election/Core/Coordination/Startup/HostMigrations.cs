@@ -15,7 +15,7 @@ internal static class HostMigrations
     /// How long the migrations run before the election starts. A process that is starting spends most of its time on
     /// JIT compilation, so concurrent work would delay each.
     /// </summary>
-    public static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(3);
 
     /// <param name="candidate">The candidate of an election that may have migrations.</param>
     /// <param name="login">A login to the database that is in progress.</param>
