@@ -101,7 +101,10 @@ internal sealed partial class Migrator
         var previous = _store.Record;
         var wasUnavailable = _store.Finding == StoreFinding.Unavailable;
         _database.Collect();
-        if (!_store.Collect())
+        var hasNewRecord = _store.Collect();
+        Context.Lifetime.SetRecordNeedsLeader(
+            _store.Error is not null && StoreCapabilities.Of(Context.Store).LedgerReadsNeedLeader);
+        if (!hasNewRecord)
             return;
 
         var record = _store.Record!;

@@ -96,8 +96,7 @@ internal sealed class ScriptTransactions(
         if (!hasHistory)
         {
             // A predecessor may create the table until the fence is locked.
-            await AppliedMigrations.EnsureTableAsync(connection, term.Election, cancellationToken);
-            await using var batch = connection.Batch([record, limitLockWait]);
+            await using var batch = connection.Batch([new(AppliedMigrations.Create), record, limitLockWait]);
             await batch.ExecuteNonQueryAsync(cancellationToken);
         }
 

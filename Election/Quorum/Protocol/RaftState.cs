@@ -53,6 +53,10 @@ internal sealed partial class RaftState
         HasLostState = restored.HasLostState;
         Commit = _log.SnapshotIndex;
         _outbox.StartAt(Commit, restored.HardState);
+        // A sole peer is its own majority, and no other leader can overwrite its log. Its ledger is therefore readable
+        // before it campaigns.
+        if (settings.Peers.Count == 1 && Eligible.Count == 1 && IsEligible)
+            Commit = _log.LastIndex;
     }
 
     public RaftRole Role { get; private set; }

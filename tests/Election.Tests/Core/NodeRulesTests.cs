@@ -36,8 +36,8 @@ public sealed class NodeRulesTests
             state.IsRetired,
             state.Exit != ExitStage.None,
             state.Abstentions > 0,
-            state.SchemaWaits > 0,
-            state.Schema == SchemaNeed.Unmet,
+            state.SchemaWaits > 0 && !state.RecordNeedsLeader,
+            state.Schema == SchemaNeed.Unmet && !state.RecordNeedsLeader,
         ];
         return conduct.Campaigns == !obstacles.Contains(true);
     });
@@ -116,6 +116,7 @@ public sealed class NodeRulesTests
         from isRetired in s_both
         from schema in Enum.GetValues<SchemaNeed>()
         from schemaWaits in s_counts
+        from recordNeedsLeader in s_both
         from abstentions in s_counts
         from hasRequestedHandover in s_both
         from handoverRequests in hasRequestedHandover ? s_counts : [0]
@@ -127,6 +128,7 @@ public sealed class NodeRulesTests
             IsRetired = isRetired,
             Schema = schema,
             SchemaWaits = schemaWaits,
+            RecordNeedsLeader = recordNeedsLeader,
             Abstentions = abstentions,
             HandoverRequests = handoverRequests,
             HasRequestedHandover = hasRequestedHandover,

@@ -23,7 +23,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
 
             var waiting = next.WaitForAsync();
             await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
-            await World.DelayAsync(TimeSpan.FromSeconds(2));
+            await World.DelayAsync(HostMigrations.HeadStart + TimeSpan.FromSeconds(1));
 
             Assert.Equal((Role.Observer, 5), (next.Node.Role, next.Node.Priority));
             Assert.Equal(

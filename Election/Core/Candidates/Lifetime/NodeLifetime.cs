@@ -69,6 +69,12 @@ internal sealed partial class NodeLifetime(CandidateCore candidate)
 
     public void OnMigrated() => Change(static state => state.Reach(SchemaNeed.Met));
 
+    public void SetRecordNeedsLeader(bool needsLeader)
+    {
+        if (State.RecordNeedsLeader != needsLeader)
+            Change(state => state with { RecordNeedsLeader = needsLeader });
+    }
+
     private Undo Count(Func<NodeState, int, NodeState> add)
     {
         Change(state => add(state, 1));

@@ -24,9 +24,9 @@ internal static class NodeRules
     {
         var resignsBecause = FindReasonToResign(state);
         // A node could not work as the leader without its schema. After a canceled wait, it therefore campaigns again
-        // only once its version has succeeded.
-        var lacksSchema =
-            state.Phase == NodePhase.Migrating || state.SchemaWaits > 0 || state.Schema == SchemaNeed.Unmet;
+        // only once its version has succeeded. But if all nodes wait, one must lead to make their record readable.
+        var awaitsSchema = state.SchemaWaits > 0 || state.Schema == SchemaNeed.Unmet;
+        var lacksSchema = state.Phase == NodePhase.Migrating || (awaitsSchema && !state.RecordNeedsLeader);
         var isWilling = state is { Phase: not NodePhase.Created, IsObserver: false, Abstentions: 0 };
         var campaigns = isWilling && resignsBecause is null && !lacksSchema;
         var ranksLast = RanksLast(state, leads);

@@ -17,6 +17,9 @@ internal sealed record NodeState(int Priority, bool IsObserver, bool IsStandby)
     /// <summary>The number of callers that wait for the migrations.</summary>
     public int SchemaWaits { get; init; }
 
+    /// <summary>Whether the record of the migrations cannot be read until the election has had a leader.</summary>
+    public bool RecordNeedsLeader { get; init; }
+
     /// <summary>The number of callers that leave the lease to other nodes.</summary>
     public int Abstentions { get; init; }
 
