@@ -44,6 +44,32 @@ public sealed class StepDatabaseTests(PostgresServer postgres) : SqlFileFacts(po
     }
 
     [Fact]
+    public async Task A_new_database_that_a_step_cannot_reach_at_first_is_not_taken_for_a_restored_one()
+    {
+        var isReachable = true;
+        await StartAsync(Store, Add);
+        await Postgres.QueryAsync($"DROP DATABASE {Database} WITH (FORCE)");
+        isReachable = false;
+
+        await using var replica = new Replica("node", Store, Add);
+        var waiting = replica.WaitForAsync();
+        await replica.UntilLoggedAsync("The database is starting.");
+        isReachable = true;
+        await waiting;
+
+        Assert.Equal(10_000, await QueryAsync("SELECT cents FROM prices"));
+
+        void Add(ElectionBuilder election)
+        {
+            election.AddSqlMigrations(_ => Files).Services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString));
+            election.AddMigrations<Plain>((shop, token) => shop.Database.ExecuteSqlRawAsync(Convert, token), "1");
+            election.Services.AddDbContext<Plain>(options => ShopHost.AllowManyProviders(options).UseNpgsql(isReachable
+                ? $"{ConnectionString};Pooling=false"
+                : throw new TimeoutException("The database is starting.")));
+        }
+    }
+
+    [Fact]
     public async Task Without_the_permission_to_create_its_table_the_store_decides_and_one_warning_says_so()
     {
         await MigrateAsync(Prices);

@@ -49,27 +49,37 @@ internal sealed record StepDialect(string TextType, string FindTable, string Lis
 
     /// <summary>The drivers of MySQL and SQL Server put their error numbers into the exception's data.</summary>
     /// <param name="exception">What resolving or opening a connection has thrown.</param>
-    /// <param name="connection">That connection, or null if it could not be resolved.</param>
+    /// <param name="server">That connection, or null if it could not be resolved.</param>
     /// <param name="cancellationToken">Cancels the query that SQL Server needs.</param>
     public static async Task<bool> IsDatabaseMissingAsync(
-        Exception? exception, DbConnection? connection, CancellationToken cancellationToken) => exception switch
+        Exception? exception, StepServer? server, CancellationToken cancellationToken) => exception switch
         {
             null => false,
             DbException { SqlState: "3D000" } => true,
             DbException when exception.Data["Server Error Code"] is 1049 => true,
             DbException when exception.Data["HelpLink.EvtID"] is "4060" =>
-                connection is ICloneable && await IsUnknownToMasterAsync(connection, cancellationToken),
-            _ => await IsDatabaseMissingAsync(exception.InnerException, connection, cancellationToken),
+                server is { Connection: ICloneable } && await IsUnknownToMasterAsync(server, cancellationToken),
+            _ => await IsDatabaseMissingAsync(exception.InnerException, server, cancellationToken),
         };
 
     /// <summary>SQL Server has the same error for a database that is recovering or being restored.</summary>
-    private static async Task<bool> IsUnknownToMasterAsync(DbConnection connection, CancellationToken cancellationToken)
+    private static async Task<bool> IsUnknownToMasterAsync(StepServer server, CancellationToken cancellationToken)
     {
-        await using var master = (DbConnection)((ICloneable)connection).Clone();
-        master.ConnectionString = $"{connection.ConnectionString};Initial Catalog=master";
+        await using var master = (DbConnection)((ICloneable)server.Connection).Clone();
+        master.ConnectionString = $"{server.ConnectionString};Initial Catalog=master";
         await master.OpenAsync(cancellationToken);
         await using var command = master.CreateCommand();
-        command.CommandText = $"SELECT DB_ID(N'{connection.Database.Replace("'", "''", StringComparison.Ordinal)}')";
+        var database = server.Connection.Database.Replace("'", "''", StringComparison.Ordinal);
+        command.CommandText = $"SELECT DB_ID(N'{database}')";
         return await command.ExecuteScalarAsync(cancellationToken) is DBNull;
     }
+}
+
+/// <summary>A connection that has not been opened yet.</summary>
+internal sealed class StepServer(DbConnection connection)
+{
+    public DbConnection Connection => connection;
+
+    /// <summary>SqlClient omits the password after the first attempt to open the connection.</summary>
+    public string ConnectionString { get; } = connection.ConnectionString;
 }

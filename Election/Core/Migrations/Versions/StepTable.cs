@@ -113,6 +113,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         using var untraced = Untraced.Start("bookkeeping");
         await using var scope = scopes.CreateAsyncScope();
         ClientConnection? client = null;
+        StepServer? server = null;
         try
         {
             // The application's factory may open the connection.
@@ -122,6 +123,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
             if (!hasDatabase || StepDialect.Of(client!.Connection) is not { } dialect)
                 return ifUnsupported;
 
+            server = new(client.Connection);
             // Opening would create the file, which EF Core then takes for an existing database.
             var isSqlite = ReferenceEquals(dialect, StepDialect.Sqlite);
             if (isSqlite && await client.IsMissingForContextAsync(cancellationToken))
@@ -134,7 +136,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         }
         catch (Exception exception)
         {
-            if (!await StepDialect.IsDatabaseMissingAsync(exception, client?.Connection, cancellationToken))
+            if (!await StepDialect.IsDatabaseMissingAsync(exception, server, cancellationToken))
                 throw;
 
             return ifMissing();

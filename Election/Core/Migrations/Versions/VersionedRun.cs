@@ -28,9 +28,11 @@ internal sealed class VersionedRun(
             {
                 await JudgeAsync(service);
             }
-            catch (Exception) when (!cancellationToken.IsCancellationRequested)
+            catch (Exception exception)
+                when (!DatabaseOutage.IsShownBy(exception) && !cancellationToken.IsCancellationRequested)
             {
-                // An earlier step may create the user or the folder of this database, so it is read again later.
+                // An earlier step may create the user or the folder of this database, so it is read again later. After
+                // an outage, that would be too late to see that the database was empty.
             }
         }
 
@@ -120,7 +122,7 @@ internal sealed class VersionedRun(
         {
             throw new InvalidOperationException(
                 $"The migration step {steps.IdentityOf(step)} has succeeded, but its row could not be added to " +
-                $"{StepTable.Name}. Do not restart this process until that has succeeded, or the step runs again.");
+                $"{StepTable.Name}. Until a retry of this process adds it, any other process runs the step again.");
         }
 
         await StoreAsync(steps.Mark(step, place));
