@@ -23,7 +23,7 @@ public sealed record RunRow(PastRun Run)
     public long Attempts => Run switch
     {
         { Attempts: > 0 } => Run.Attempts,
-        { Outcome: PastRun.Missed } or { Outcome: PastRun.Canceled, ScheduledTime: not null } => 0,
+        { Outcome: PastRun.Missed or PastRun.GivenUp } or { Outcome: PastRun.Canceled, ScheduledTime: not null } => 0,
         _ => Run.Retries + 1L,
     };
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Tracks for how long the leader has lacked work that this candidate has. Thread-safe.</summary>
+/// <summary>Tracks for how long the leader has lacked or disabled work of this candidate. Thread-safe.</summary>
 internal sealed class MissingWork(Candidate node, WorkloadController controller, TimeProvider clock)
 {
     private readonly long _startedAt = clock.GetTimestamp();
@@ -28,8 +28,14 @@ internal sealed class MissingWork(Candidate node, WorkloadController controller,
         return null;
     }
 
-    public string Explain(WorkReading reading)
+    public string Explain(string work, WorkReading reading)
     {
+        if (reading.Find(work)!.Status == LeaderJobStatus.Disabled)
+        {
+            return $"This node has enabled the work, but the leader, {node.Leader?.NodeId}, has disabled it. Use the " +
+                $"same setting on all nodes, or set {nameof(ElectionOptions.Observer)} on those that must not run it.";
+        }
+
         var own = controller.Workload.All.Select(work => work.Name);
         var otherProjectHasWork = reading.Catalog is { Jobs.Count: > 0 } ||
             reading.Stored.Commands.Partitioned.Except(own).Any();
@@ -47,6 +53,9 @@ internal sealed class MissingWork(Candidate node, WorkloadController controller,
         var hasNothingToRun = state.IsPaused || state.View.SucceededVersions.Contains(runOnceVersion);
         if (hasNothingToRun)
             return false;
+
+        if (state.Status == LeaderJobStatus.Disabled)
+            return true;
 
         // The catalog lists the work that the leader's build has.
         if (reading.Catalog is { } catalog)

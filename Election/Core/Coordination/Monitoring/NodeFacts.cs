@@ -54,11 +54,12 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             ? OfLeaderJob(slot, job, leadership, reading)
             : OfLeaderService(slot, leadership, reading);
         lease = lease with { Signals = slot.Signals, LastSuccess = state?.LastSuccess };
+        var missingFor = missing.GetTime(work, reading);
         return new(work.Name, KindOf(work), [lease])
         {
             IsSuspended = work.Override.IsDisabled || isPaused,
             IsStateUnknown = state is null,
-            Missing = missing.GetTime(work, reading) is { } time ? new(time, missing.Explain(reading!)) : null,
+            Missing = missingFor is { } time ? new(time, missing.Explain(work.Name, reading!)) : null,
             WaitingRuns = state?.NextRun <= context.Clock.GetUtcNow() ? 1 : 0,
         };
     }

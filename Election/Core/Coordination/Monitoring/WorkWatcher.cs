@@ -125,12 +125,13 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
     {
         var times = (controller.Workload.Leader?.Slots ?? [])
             .Select(slot => (slot.Definition.Name, Time: monitor.Missing.GetTime(slot.Definition, reading))).ToList();
-        var names = string.Join(", ", times
+        var causes = times
             .Where(job => job.Time >= MissingWarningTime && job.Time < WorkDefinition.RolloutTime)
             .Where(job => IsLogDue(job.Name, reason: null))
-            .Select(job => $"'{job.Name}'"));
-        if (names.Length > 0)
-            JobLog.LeaderLacksWork(Context.Logger, Context.Election, names, monitor.Missing.Explain(reading!));
+            .GroupBy(job => monitor.Missing.Explain(job.Name, reading!), job => $"'{job.Name}'");
+        foreach (var names in causes)
+            JobLog.LeaderLacksWork(Context.Logger, Context.Election, string.Join(", ", names), names.Key);
+
         return times.Exists(job => job.Time is not null);
     }
 

@@ -13,6 +13,7 @@ internal sealed class WorkSlot(WorkDefinition definition)
     private int _isYielding;
     private long _firstTerm = -1;
     private int _hasLostRecord;
+    private volatile bool _hasSentRecord;
 
     /// <summary>Raised with the number of a run and the resulting state, after that state is written.</summary>
     public event Action<int, JobState>? RunRecorded;
@@ -74,7 +75,16 @@ internal sealed class WorkSlot(WorkDefinition definition)
             Volatile.Write(ref _hasLostRecord, 1);
     }
 
-    public bool HasSeenRecord => Volatile.Read(ref _firstTerm) >= 0;
+    /// <summary>Notes a write of the record, with its first term if the store has acknowledged that write.</summary>
+    public void OnRecorded(long? firstTerm)
+    {
+        _hasSentRecord = true;
+        if (firstTerm is { } acknowledged)
+            ObserveRecord(acknowledged);
+    }
+
+    /// <summary>Whether this node has read or sent a record, so that the job is not new.</summary>
+    public bool HasSeenRecord => _hasSentRecord || Volatile.Read(ref _firstTerm) >= 0;
 
     public bool TakeRecordLoss() => Interlocked.Exchange(ref _hasLostRecord, 0) == 1;
 

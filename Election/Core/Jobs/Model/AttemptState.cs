@@ -12,8 +12,8 @@ internal sealed class AttemptState(params CancellationToken[] tokens)
     /// <summary>The version of a run-once job.</summary>
     public string? Version { get; init; }
 
-    /// <summary>Whether the run is for the time of a request, instead of an occurrence.</summary>
-    public bool IsExtraRun { get; init; }
+    /// <summary>If the run of a cron job is for the time of a request, the last occurrence that was due.</summary>
+    public DateTimeOffset? RepeatedOccurrence { get; init; }
 
     /// <summary>The IDs of the commit records that the attempt has used, or is using.</summary>
     public ConcurrentDictionary<string, bool> UsedRecords => LazyInitializer.EnsureInitialized(ref field);

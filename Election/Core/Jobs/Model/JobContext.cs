@@ -44,12 +44,10 @@ public sealed class JobContext
 
     /// <summary>
     /// Gets the occurrence of a cron job for which <c>CommitOnceAsync</c> commits. It is the
-    /// <see cref="ScheduledTime"/>, except that an extra run has the latest occurrence before its request.
+    /// <see cref="ScheduledTime"/>, except that an extra run has the last one that was due before its request.
     /// </summary>
     /// <remarks>With any other schedule, it is the <see cref="ScheduledTime"/>, and identifies no work.</remarks>
-    public DateTimeOffset Occurrence => State is { IsExtraRun: true, Schedule: { IsCron: true } schedule }
-        ? schedule.LatestOccurrence(ScheduledTime)
-        : ScheduledTime;
+    public DateTimeOffset Occurrence => State.RepeatedOccurrence ?? ScheduledTime;
 
     /// <summary>Gets the number of this start for its <see cref="ScheduledTime"/>, counted from 1.</summary>
     public int Attempt { get; init; } = 1;

@@ -39,6 +39,32 @@ public sealed class StalledWorkTests
                 .AddJob("report", JobSchedule.Every(TimeSpan.FromMinutes(1)), () => { });
         });
 
+    [Theory]
+    [InlineData("report")]
+    [InlineData("QueueReader")]
+    public void Work_that_only_the_leader_has_disabled_is_reported_like_work_that_it_lacks(string name) =>
+        Deployment.Run(async cluster =>
+        {
+            var disabled = $"Jobs:{name}:Enabled=false";
+            var web = await cluster.StartAsync(Add, disabled);
+            var (otherWeb, worker) = (await cluster.StartAsync(Add, disabled), await cluster.StartAsync(Add));
+
+            await cluster.DelayAsync(59);
+            Assert.Single(worker.Log, line => line.Contains($"no node runs '{name}'") && line.Contains("disabled"));
+            await cluster.DelayAsync(15 * 60);
+            await cluster.AssertReportedAsync(worker, $"'{name}' runs nowhere");
+            Assert.Equal("", await Deployment.HealthOfAsync(web) + await Deployment.HealthOfAsync(otherWeb));
+
+            await cluster.StopAsync(otherWeb);
+            await cluster.StopAsync(web);
+            await cluster.DelayAsync(10);
+            await cluster.AssertHealthyAsync();
+
+            static void Add(ElectionBuilder election) => election
+                .AddHostedService(_ => new QueueReader(token => Task.Delay(Timeout.Infinite, token)))
+                .AddJob("report", JobSchedule.Every(TimeSpan.FromMinutes(1)), () => { });
+        });
+
     [Fact]
     public void A_service_that_a_Once_job_holds_back_is_reported_after_a_minute() => Deployment.Run(async cluster =>
     {

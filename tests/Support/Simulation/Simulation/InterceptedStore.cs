@@ -21,6 +21,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     /// <summary>Called with the entries that a read of a ledger has returned.</summary>
     public Action<IReadOnlyDictionary<string, string>>? OnEntriesRead { get; set; }
 
+    /// <summary>Selects the ledger keys that reads omit, as if the store had lost them.</summary>
+    public Func<string, bool>? Hides { get; set; }
+
     /// <summary>Called with the election's name before each write to a ledger.</summary>
     public Action<string>? OnWrite { get; set; }
 
@@ -125,12 +128,12 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
         OnRead?.Invoke(election);
         ThrowIfFailing();
         var read = store.ReadAsync(election, prefix, cancellationToken);
-        return OnEntriesRead is { } report ? ReportAsync() : read;
+        return OnEntriesRead is null && Hides is null ? read : InterceptAsync();
 
-        async ValueTask<IReadOnlyDictionary<string, string>> ReportAsync()
+        async ValueTask<IReadOnlyDictionary<string, string>> InterceptAsync()
         {
-            var entries = await read;
-            report(entries);
+            var entries = (await read).Where(entry => Hides?.Invoke(entry.Key) != true).ToDictionary();
+            OnEntriesRead?.Invoke(entries);
             return entries;
         }
     }

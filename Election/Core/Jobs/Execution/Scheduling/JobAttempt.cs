@@ -25,6 +25,9 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     public DateTimeOffset ScheduledTime { get; } =
         TimeZoneInfo.ConvertTime(run.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
 
+    /// <inheritdoc cref="AttemptState.RepeatedOccurrence"/>
+    public DateTimeOffset? RepeatedOccurrence { get; init; }
+
     /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
     public bool ReturnedAfterCancellation { get; private set; }
 
@@ -174,7 +177,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
             {
                 Schedule = _schedule,
                 Version = run.Version ?? _schedule.Version,
-                IsExtraRun = run.Cause == RunCause.Request,
+                RepeatedOccurrence = RepeatedOccurrence,
             },
         };
         var outcome = await job.Job.RunAsync(context, token) ??

@@ -3,6 +3,9 @@ namespace AspireElection.Jobs;
 /// <summary>Applies the events of a job to its record. It has no I/O, clock or lock.</summary>
 internal static class JobRecording
 {
+    private const string GivenUpReason =
+        "The schedule was edited, and a run of the previous schedule has succeeded on the same date.";
+
     /// <summary>Records a plan, with the runs that it has closed.</summary>
     public static RecordDraft WithPlan(
         this RecordDraft draft, SavedPlan plan, IReadOnlyList<ClosedRun> closed, DateTimeOffset now)
@@ -82,6 +85,7 @@ internal static class JobRecording
             Outcome = closed.Run.Outcome,
             Version = closed.Run.Version,
             DurationMs = 0,
+            Error = closed.Run.State == RunState.GivenUp ? GivenUpReason : null,
             MissedCount = closed.Run.State == RunState.Missed ? closed.Count : 0,
         };
 

@@ -10,6 +10,7 @@ internal sealed class ScheduledJob : ActiveWork
 
     private readonly JobDefinition _job;
     private readonly JobJournal _journal;
+    private readonly JobHistory _history;
     private readonly ClosedRunReporter _reporter;
     private readonly FailedRunReporter? _failures;
     private readonly JobCancellation _cancellation;
@@ -43,8 +44,10 @@ internal sealed class ScheduledJob : ActiveWork
         _lastError = stored.View.Outcomes.Error;
 
         var now = Moment.Of(term.Clock);
-        var control = journal.History.Plan.Control;
-        var commands = term.ExchangeCommands(_job, control, existed);
+        _history = slot.Current is ScheduledJob earlier
+            ? JobRules.KeepServed(journal.History, earlier.Plan)
+            : journal.History;
+        var commands = term.ExchangeCommands(_job, _history.Plan.Control, existed);
         _otherKind = commands.OtherKind;
         Plan = Restore(commands, now);
         if (!existed && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
@@ -207,7 +210,7 @@ internal sealed class ScheduledJob : ActiveWork
     protected override void OnResult(JobResult result) => _result = WithReturn(result);
 
     private JobPlan Restore(Commands commands, Moment now) =>
-        JobRules.Restore(_journal.History, _job.Schedule, _job.Policy, _position, commands, now);
+        JobRules.Restore(_history, _job.Schedule, _job.Policy, _position, commands, now);
 
     /// <summary>Returns when the request that the next run serves was made, or null if none waits.</summary>
     private DateTimeOffset? FindRequestTime()
@@ -228,7 +231,14 @@ internal sealed class ScheduledJob : ActiveWork
 
     private async Task<JobResult> AttemptAsync(JobRun run, RunReason reason, Func<double, Task> report)
     {
-        var attempt = _attempt = new JobAttempt(_job, Term, run, report) { OnCanceled = Slot.OnCanceled };
+        var isExtraRun = run.Cause == RunCause.Request && Plan.Schedule.IsCron;
+        var attempt = _attempt = new JobAttempt(_job, Term, run, report)
+        {
+            OnCanceled = Slot.OnCanceled,
+            RepeatedOccurrence = isExtraRun
+                ? TimeZoneInfo.ConvertTime(JobRules.FindLastDue(Plan, run.Time), Plan.Schedule.Zone!)
+                : null,
+        };
         var isRoutine = _job.IsRoutine || (Plan.Schedule.Period is not null && reason != RunReason.Request);
         var call = () => attempt.InvokeAsync(_cancellation);
         return WithReturn(await ExecuteAttemptAsync(attempt.ScheduledTime, run.Attempts, call, isRoutine));
@@ -279,7 +289,7 @@ internal sealed class ScheduledJob : ActiveWork
 
     private void OnRecorded()
     {
-        Slot.ObserveRecord(_firstTerm);
+        Slot.OnRecorded(_journal.IsWritten ? _firstTerm : null);
         _failures?.OnSaved();
         _hasBegun = true;
     }
@@ -293,7 +303,7 @@ internal sealed class ScheduledJob : ActiveWork
         _journal.Update(PlanHealth.Save(Plan, _job, now) with { FirstTerm = _firstTerm }, closed, now);
         _reporter.Report(closed, now);
         var request = Plan.Requests.Known;
-        var unstarted = closed.Where(run => run.NeedsEntry)
+        var unstarted = closed.Where(run => run.NeedsEntry && run.Run.State != RunState.GivenUp)
             .GroupBy(each => (each.Run.Outcome, IsRequest: each.Run.Id == RunIds.OfRequest(request)));
         foreach (var runs in unstarted)
         {

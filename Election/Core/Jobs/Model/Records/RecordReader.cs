@@ -63,9 +63,11 @@ internal static class RecordReader
         if (plan.RunningRetry is { } retry && FindResult(stored, retry) is null)
             record = record.WithAttempt(retry.Attempt);
 
+        var successes = record.Runs.Where(run => run.HasSucceeded);
         var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions)
         {
             LastScheduledTime = FindLastScheduledTime(record.Runs, state.LastRun),
+            SucceededTimes = [.. successes.Select(run => run.ScheduledTime).OfType<DateTimeOffset>()],
         };
         return (record with { State = state }, history);
     }
@@ -99,7 +101,8 @@ internal static class RecordReader
     /// <summary>Uses the start time of a run that has no scheduled time, or whose entry was lost.</summary>
     private static DateTimeOffset? FindLastScheduledTime(IReadOnlyList<PastRun> runs, DateTimeOffset? lastStart)
     {
-        var times = runs.Select(run => (DateTimeOffset?)(run.ScheduledTime ?? run.Started));
+        var times = runs.Where(run => run.Outcome != PastRun.GivenUp)
+            .Select(run => (DateTimeOffset?)(run.ScheduledTime ?? run.Started));
         var hasLastRun = runs.Any(run => run.Started == lastStart);
         return hasLastRun ? times.Max() : times.Append(lastStart).Max();
     }

@@ -51,6 +51,14 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SavedRun? Current { get; init => field = value is { IsPlausible: true } ? value : null; }
 
+    /// <inheritdoc cref="JobPlan.LastDone"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? LastDone { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <inheritdoc cref="JobPlan.Edit"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScheduleEdit? Edit { get; init => field = value is { IsPlausible: true } ? value : null; }
+
     /// <inheritdoc cref="RetryQueue.Served"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ServedRetry { get; init => field = value < JobCommands.MaxOrder ? value : 0; }
@@ -142,6 +150,9 @@ internal sealed record JobHistory(
 {
     /// <summary>The latest scheduled time in the history, or null.</summary>
     public DateTimeOffset? LastScheduledTime { get; init; }
+
+    /// <summary>The scheduled times of the successes in the history.</summary>
+    public IReadOnlyList<DateTimeOffset> SucceededTimes { get; init; } = [];
 
     /// <summary>Whether the store has just been unavailable, which explains a run without a result.</summary>
     public bool FollowsOutage { get; init; }

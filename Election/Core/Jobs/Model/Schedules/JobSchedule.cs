@@ -217,6 +217,18 @@ public sealed record JobSchedule
 
     internal bool HasOccurrenceAt(DateTimeOffset time) => NextAfter(time.AddTicks(-1)) == time;
 
+    /// <summary>Returns the date of a time in the zone of a cron schedule.</summary>
+    internal DateTime DateOf(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, Zone!).Date;
+
+    /// <summary>All dates of a cron schedule have the same times, so any three occurrences show this.</summary>
+    internal bool IsAtMostDaily(DateTimeOffset from)
+    {
+        var first = NextAfter(from);
+        var second = first is null ? null : NextAfter(first.Value);
+        var third = second is null ? null : NextAfter(second.Value);
+        return first?.Date != second?.Date && second?.Date != third?.Date;
+    }
+
     /// <summary>Lists the cron occurrences from one time until before another. Other schedules have none.</summary>
     /// <param name="start">The first time to include.</param>
     /// <param name="end">The first time to exclude.</param>

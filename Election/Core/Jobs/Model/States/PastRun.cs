@@ -21,6 +21,7 @@ public sealed record PastRun
 
     internal const string Done = "done", Failed = "failed", Stopped = "stopped";
     internal const string Interrupted = "interrupted", Canceled = "canceled", Missed = "missed";
+    internal const string GivenUp = "given-up";
 
     private const int MaxCount = 1_000_000;
 
@@ -55,8 +56,9 @@ public sealed record PastRun
 
     /// <summary>
     /// Gets the outcome: <c>done</c>, <c>failed</c>, <c>interrupted</c> (the leader was stopped, killed or
-    /// disconnected), <c>stopped</c> (a service that ended with its leadership), <c>canceled</c> (by an operator) or
-    /// <c>missed</c> (replaced by a later occurrence, or too late for <see cref="JobSchedule.StartWithin"/>).
+    /// disconnected), <c>stopped</c> (a service that ended with its leadership), <c>canceled</c> (by an operator),
+    /// <c>missed</c> (replaced by a later occurrence, or too late for <see cref="JobSchedule.StartWithin"/>) or
+    /// <c>given-up</c> (an edit of the schedule would have repeated a date).
     /// </summary>
     public required string Outcome { get; init; }
 
@@ -65,7 +67,7 @@ public sealed record PastRun
 
     /// <summary>
     /// Gets the error message and that of the innermost exception, truncated to <see cref="MaxErrorLength"/>
-    /// characters, or null if the run did not fail.
+    /// characters, or why the run was given up. Otherwise the value is null.
     /// </summary>
     public string? Error { get; init; }
 
@@ -137,7 +139,7 @@ public sealed record PastRun
 
     /// <summary>Returns the last attempt that was neither canceled nor the retry of an earlier run.</summary>
     internal static PastRun? LastAttemptOf(IReadOnlyList<PastRun> runs) =>
-        runs.LastOrDefault(run => run is { IsRetry: false, Outcome: not (Missed or Canceled) });
+        runs.LastOrDefault(run => run is { IsRetry: false, Outcome: not (Missed or Canceled or GivenUp) });
 
     /// <summary>
     /// Returns the last run since a success that has thrown, or null. An interrupted one keeps only its first error.

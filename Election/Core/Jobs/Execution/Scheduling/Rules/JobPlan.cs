@@ -32,6 +32,12 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>The latest scheduled time for which a run is known.</summary>
     public DateTimeOffset? LastScheduledTime { get; init; }
 
+    /// <summary>The latest cron occurrence that has succeeded.</summary>
+    public DateTimeOffset? LastDone { get; init; }
+
+    /// <summary>The last edit from one cron schedule to another, or null.</summary>
+    public ScheduleEdit? Edit { get; init; }
+
     /// <summary>When the last attempt of this term started.</summary>
     public DateTimeOffset? BusySince { get; init; }
 

@@ -7,6 +7,23 @@ internal static partial class JobRules
     public static JobPlan OnRequested(JobPlan plan, string id, DateTimeOffset time) =>
         plan with { Requests = plan.Requests.Add(RequestScope.Process, id, time) };
 
+    /// <summary>Adds the commands that this node has served in an earlier term. The store may lack them.</summary>
+    public static JobHistory KeepServed(JobHistory past, JobPlan earlier)
+    {
+        var stored = past.Plan;
+        var request = earlier.Control.RunRequest;
+        // The request for a partition counts from its start, so it may still need another attempt.
+        var isKeyRequestOpen = earlier.Running is not null || earlier.Requests.IsInterrupted;
+        var plan = stored with
+        {
+            Control = stored.Control with { RunRequest = Math.Max(stored.Control.RunRequest, request) },
+            KeyRequest = Math.Max(stored.KeyRequest, isKeyRequestOpen ? 0 : earlier.Requests.StartedForKey),
+            ServedRetry = Math.Max(stored.ServedRetry, earlier.Retries.Served),
+            ServedBackfill = Math.Max(stored.ServedBackfill, earlier.Retries.ServedBackfill),
+        };
+        return past with { Plan = plan };
+    }
+
     private static JobPlan ApplyControl(JobPlan plan, Commands commands, Moment now)
     {
         // A job that was busy or had no leader has not seen each command.

@@ -90,6 +90,7 @@ internal static partial class JobRules
     private static JobPlan Update(JobPlan plan, Commands commands, DueTime? storedPosition, Moment now)
     {
         plan = CorrectForClock(plan, now);
+        plan = GiveUpRepeatedDate(plan, now);
         plan = ApplyControl(plan, commands, now);
         plan = ReceiveRequests(plan, commands, now);
         if (commands.Cancel is { } cancel)

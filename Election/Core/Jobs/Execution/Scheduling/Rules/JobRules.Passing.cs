@@ -55,7 +55,10 @@ internal static partial class JobRules
         if (isAccounted || plan.Control.IsDisabled)
             return plan;
 
-        plan = ForgetClosedRun(CloseWaitingRun(plan));
+        if (RepeatsDate(plan, passed))
+            return Close(plan, JobRun.Scheduled(passed), RunState.GivenUp);
+
+        plan = BeginEditAt(ForgetClosedRun(CloseWaitingRun(plan)), passed);
         return PassOver(plan, passed, passed.AddTicks(1), plan.Control.IsPaused);
     }
 

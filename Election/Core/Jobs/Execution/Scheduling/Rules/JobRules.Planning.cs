@@ -107,14 +107,17 @@ internal static partial class JobRules
 
         var previous = plan.Schedule;
         var planned = plan.Scheduled?.Wall;
-        plan = plan with { Schedule = schedule, Scheduled = null };
+        var edit = hadOccurrences ? DescribeEdit(plan, schedule, now) : null;
+        plan = plan with { Schedule = schedule, Scheduled = null, Edit = edit };
         if (hadOccurrences && planned > now.Wall)
             return PassOverMovedOccurrence(plan, previous, planned.Value, now);
 
+        if (catchUp is not { } time)
+            return plan;
+
         // A time that an earlier edit has closed is open again, so no retry may run it as well.
-        return catchUp is { } time
-            ? plan with { Scheduled = new DueTime(time), Unfinished = UnfinishedRun.Remove(plan.Unfinished, time) }
-            : plan;
+        plan = plan with { Scheduled = new DueTime(time), Unfinished = UnfinishedRun.Remove(plan.Unfinished, time) };
+        return BeginEditAt(plan, time);
     }
 
     /// <summary>

@@ -63,7 +63,7 @@ internal static partial class JobRules
         if (plan is not { Schedule.Expression: not null, Scheduled.Wall: var planned })
             return plan;
 
-        if (plan.Schedule.NextAfter(now.Wall) is not { } next || next >= planned)
+        if (plan.Schedule.NextAfter(now.Wall) is not { } next || next >= planned || RepeatsDate(plan, next))
             return plan;
 
         // After a small backward step of the clock, an occurrence that has already run must not run again.

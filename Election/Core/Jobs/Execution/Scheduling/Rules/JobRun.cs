@@ -33,6 +33,7 @@ internal sealed record JobRun(string Id, DateTimeOffset Time, RunCause Cause)
         RunState.Failed => PastRun.Failed,
         RunState.Interrupted => PastRun.Interrupted,
         RunState.Canceled => PastRun.Canceled,
+        RunState.GivenUp => PastRun.GivenUp,
         _ => PastRun.Missed,
     };
 
@@ -69,6 +70,9 @@ internal enum RunState
     /// <summary>An occurrence is counted as missed, but is too frequent to be recorded, or has no room.</summary>
     Overtaken,
     Canceled,
+
+    /// <summary>An edit of the schedule has put an occurrence on a date that has already succeeded.</summary>
+    GivenUp,
 }
 
 /// <summary>What is to be recorded about a run that has been closed.</summary>
@@ -81,5 +85,5 @@ internal sealed record ClosedRun(JobRun Run, bool WasRunning, int Count)
     public bool WasPaused { get; init; }
 
     /// <summary>Whether the history would not show the outcome without a separate entry.</summary>
-    public bool NeedsEntry => !WasRunning && Run.State is RunState.Missed or RunState.Canceled;
+    public bool NeedsEntry => !WasRunning && Run.State is RunState.Missed or RunState.Canceled or RunState.GivenUp;
 }

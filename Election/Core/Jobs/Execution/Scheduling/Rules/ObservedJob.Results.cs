@@ -6,7 +6,8 @@ internal sealed partial record ObservedJob
     /// <summary>Whether the last attempt has thrown, and no other has started.</summary>
     public bool IsDown => Record.State?.Status == LeaderJobStatus.Failed;
 
-    private IEnumerable<PastRun> OwnRuns => Record.Runs.Where(run => !run.IsRetry);
+    private IEnumerable<PastRun> OwnRuns =>
+        Record.Runs.Where(run => !run.IsRetry && run.Outcome != PastRun.GivenUp);
 
     /// <summary>Whether the version has succeeded or, for another schedule, a run that no failure followed.</summary>
     public bool HasSucceeded(JobSchedule schedule)

@@ -11,6 +11,8 @@ internal static class PlanConverter
         Scheduled = plan.Scheduled?.Wall,
         Current = plan.Current is { } run ? Save(run) : null,
         RepeatAt = plan.Current?.RepeatAt?.Wall,
+        LastDone = plan.LastDone,
+        Edit = plan.Edit,
         StartedRequest = plan.Requests.Started,
         KeyRequest = plan.Requests.StartedForKey,
         ServedRetry = plan.Retries.Served,
@@ -63,6 +65,8 @@ internal static class PlanConverter
             CanceledVersions = saved.CanceledVersions,
             LastRun = past.LastRun,
             LastScheduledTime = past.LastScheduledTime,
+            LastDone = schedule.IsCron ? FindLastDone(past, schedule) : null,
+            Edit = schedule.IsCron ? saved.Edit : null,
         };
     }
 
@@ -75,6 +79,13 @@ internal static class PlanConverter
             WasRequested = run.IsRequested,
             Version = run.Version,
         };
+
+    /// <summary>The history has a success whose plan was not written, or was written by an earlier release.</summary>
+    private static DateTimeOffset? FindLastDone(JobHistory past, JobSchedule schedule) => past.SucceededTimes
+        .Where(time => time == past.Plan.Edit?.LastDue || schedule.HasOccurrenceAt(time))
+        .Select(time => (DateTimeOffset?)time)
+        .Append(past.Plan.LastDone)
+        .Max();
 
     private static SavedRun Save(JobRun run) => new(run.Id, run.Time)
     {
