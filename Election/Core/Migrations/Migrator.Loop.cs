@@ -166,7 +166,7 @@ internal sealed partial class Migrator
 
     /// <summary>Makes what the migrations have created usable, and then releases whatever waits for them.</summary>
     /// <param name="decision">The current decision.</param>
-    /// <param name="releasing">The release of the lease. An explicit wait includes it, since an exit may follow.</param>
+    /// <param name="releasing">The release of the lease. An explicit wait includes it, as an exit may follow.</param>
     private async Task PublishAsync(MigrationDecision decision, Task releasing)
     {
         var hasNewSchema = !IsVerified && (decision.IsVerified || (decision.StartsWork && IsPending));

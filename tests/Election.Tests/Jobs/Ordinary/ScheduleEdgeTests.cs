@@ -28,6 +28,38 @@ public sealed class ScheduleEdgeTests
             await cluster.AssertHealthyAsync();
         });
 
+    [Theory]
+    [InlineData(Nights.LeaderKey)]
+    [InlineData("tenant")]
+    public void A_paused_night_is_listed_when_it_passes(string key) => Deployment.Run(async cluster =>
+    {
+        var job = key == Nights.LeaderKey ? new Nights(cluster) : new Nights(cluster, key);
+        var replica = await cluster.StartAsync(job.Add);
+        await cluster.DelayAsync(30);
+        await replica.Node.PauseJobAsync(Nights.Name);
+
+        await job.UntilAsync(0, 5);
+        Assert.Equal("0 missed", await job.UnfinishedAsync(key));
+        await job.UntilAsync(1, 5);
+        Assert.Equal("0 missed, 1 missed", await job.UnfinishedAsync(key));
+        await cluster.AssertHealthyAsync();
+    });
+
+    [Fact]
+    public void A_night_runs_if_another_node_has_resumed_its_job_just_before() => Deployment.Run(async cluster =>
+    {
+        var job = new Nights(cluster);
+        await cluster.StartAsync(job.Add);
+        var other = await cluster.StartAsync(job.Add);
+        await other.Node.PauseJobAsync(Nights.Name);
+        await job.UntilAsync(0, -0.01);
+
+        await other.Node.ResumeJobAsync(Nights.Name);
+        await cluster.DelayAsync(60);
+
+        Assert.Equal([(Nights.LeaderKey, job[0])], job.Bills);
+    });
+
     [Fact]
     public void A_long_pause_keeps_the_failed_night_and_run_now_serves_the_latest() => Deployment.Run(async cluster =>
     {

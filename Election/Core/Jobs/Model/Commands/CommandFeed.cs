@@ -46,7 +46,7 @@ internal sealed class CommandFeed(
     public Commands For(WorkDefinition definition, string? key = null, bool existed = true)
     {
         lock (_gate)
-            return _known[definition.Name].For(key, existed);
+            return _known[definition.Name].For(key, existed) with { ReadAt = HasRead ? _lastRead.StartedAt : null };
     }
 
     /// <summary>Returns the latest known order of a job's pauses and ID of its other commands, or zeros.</summary>

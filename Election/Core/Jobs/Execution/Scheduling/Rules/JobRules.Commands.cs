@@ -3,6 +3,9 @@ namespace AspireElection.Jobs;
 // How pauses, requests and retries enter a plan, and when they count as served.
 internal static partial class JobRules
 {
+    /// <summary>How often a paused job looks for commands that were read after an occurrence has passed.</summary>
+    private static readonly TimeSpan CommandsWait = TimeSpan.FromSeconds(1);
+
     /// <summary>Adds a request from within this process.</summary>
     public static JobPlan OnRequested(JobPlan plan, string id, DateTimeOffset time) =>
         plan with { Requests = plan.Requests.Add(RequestScope.Process, id, time) };
@@ -70,11 +73,14 @@ internal static partial class JobRules
         return plan with { Failures = failures };
     }
 
-    /// <summary>Returns when an occurrence closes a run that waits for a resume, or null if there is none.</summary>
-    private static DueTime? NextReplacementInSuspension(JobPlan plan, Moment now)
+    /// <summary>Returns when an occurrence passes that closes a waiting run or is to be listed, or null.</summary>
+    private static DueTime? NextChangeInSuspension(JobPlan plan, Moment now)
     {
         if (!plan.Control.IsSuspended || !plan.Schedule.IsCron)
             return null;
+
+        if (FindNextPausedOccurrence(plan) is { } paused)
+            return paused > now.Wall ? new DueTime(paused) : now.After(CommandsWait);
 
         var hasWaitingRun = plan.Current is { IsWaiting: true } || HasDueOccurrence(plan, now);
         if (!hasWaitingRun)

@@ -23,7 +23,7 @@ internal static partial class JobRules
         if (plan.Retries.Waiting.Count > 0)
             return new(RunReason.Retry, WaitUntil: null);
 
-        return new(Run: null, WaitUntil: due ?? NextReplacementInSuspension(plan, now));
+        return new(Run: null, WaitUntil: due ?? NextChangeInSuspension(plan, now));
     }
 
     /// <summary>Starts an attempt, which is then <see cref="JobPlan.Running"/>.</summary>
@@ -92,6 +92,7 @@ internal static partial class JobRules
         plan = CorrectForClock(plan, now);
         plan = GiveUpRepeatedDate(plan, now);
         plan = ApplyControl(plan, commands, now);
+        plan = ListPausedOccurrences(plan, commands, now);
         plan = ReceiveRequests(plan, commands, now);
         if (commands.Cancel is { } cancel)
             plan = Cancel(plan, cancel, storedPosition, now);

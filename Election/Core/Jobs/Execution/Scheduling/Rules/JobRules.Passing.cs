@@ -34,6 +34,27 @@ internal static partial class JobRules
         return PassOver(MoveSchedule(plan, next, now), first, next, plan.Control.IsPaused);
     }
 
+    /// <summary>Lists what has passed in a pause. Only a later read shows that the job was still paused.</summary>
+    private static JobPlan ListPausedOccurrences(JobPlan plan, Commands commands, Moment now)
+    {
+        var pausedUntil = commands.ReadAt < now.Wall ? commands.ReadAt.Value : now.Wall;
+        var hasPassed = FindNextPausedOccurrence(plan) <= pausedUntil;
+        // A request that is already pending is about to serve the latest occurrence.
+        if (!hasPassed || plan.Requests.IsPending)
+            return plan;
+
+        return PassOverSuspended(plan, plan.Schedule.NextAfter(pausedUntil), now);
+    }
+
+    /// <summary>Returns the schedule position if it is in the current pause, and is to be listed.</summary>
+    private static DateTimeOffset? FindNextPausedOccurrence(JobPlan plan)
+    {
+        if (plan is not { Control: { IsPaused: true, WasDisabled: false }, Schedule.IsCron: true, Scheduled: { } next })
+            return null;
+
+        return next.Wall > plan.Control.SuspendedAt && !IsFrequent(plan.Schedule, next.Wall) ? next.Wall : null;
+    }
+
     /// <summary>Moves the schedule position past occurrences of the last suspension, and closes them.</summary>
     private static JobPlan PassOverSuspended(JobPlan plan, DateTimeOffset? end, Moment now)
     {
