@@ -53,7 +53,8 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
         return oldest.Started > lane.From ? oldest.Started : null;
     }
 
-    private static bool IsHealthy(PastRun run) => run.Outcome is PastRun.Done or PastRun.Stopped or Running;
+    private static bool IsHealthy(PastRun run) =>
+        run.Outcome is PastRun.Done or PastRun.Stopped or PastRun.GivenUp or Running;
 
     private static IEnumerable<PastRun> ListRuns(JobState job, Lane lane)
     {

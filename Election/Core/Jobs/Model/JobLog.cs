@@ -44,6 +44,11 @@ internal static partial class JobLog
         "again if the store loses its data. Its database has refused to record it: {Reason}")]
     public static partial void StepOnlyInStore(ILogger logger, string election, string step, string reason);
 
+    [LoggerMessage(263, LogLevel.Information,
+        "Election '{Election}': job '{Job}' gives up its occurrence at {ScheduledTime:O}, because its schedule was " +
+        "edited and another run has succeeded on the same date")]
+    public static partial void GivenUp(ILogger logger, string election, string job, DateTimeOffset scheduledTime);
+
     [LoggerMessage(116, LogLevel.Warning,
         "Election '{Election}': the database's types could not be reloaded, so those that a migration has created " +
         "may be unusable until a retry succeeds: {Reason}")]

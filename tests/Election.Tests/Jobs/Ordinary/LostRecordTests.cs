@@ -38,6 +38,24 @@ public sealed class LostRecordTests
         });
 
     [Fact]
+    public void A_backfill_whose_failure_was_not_recorded_is_repeated() => Deployment.Run(async cluster =>
+    {
+        var store = new InterceptedStore(cluster.Store);
+        var job = new Nights(cluster) { Duration = TimeSpan.FromSeconds(2) };
+        job.Fails = (_, _) => store.Failure is not null;
+        var node = (await cluster.StartAsync(job.Add, store: store)).Node;
+        await node.RunOccurrenceAsync(Nights.Name, job[-5]);
+        await cluster.DelayAsync(1);
+
+        store.Failure = new StoreUnavailableException("Restarting.");
+        await cluster.DelayAsync(40);
+        store.Failure = null;
+        await cluster.DelayAsync(15);
+
+        Assert.Equal([(Nights.LeaderKey, job[-5])], job.Bills);
+    });
+
+    [Fact]
     public void A_state_that_the_store_has_never_acknowledged_is_not_reported_as_lost() =>
         Deployment.Run(async cluster =>
         {

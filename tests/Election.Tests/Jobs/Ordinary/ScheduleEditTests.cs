@@ -54,6 +54,22 @@ public sealed class ScheduleEditTests
         await job.UntilAsync(hours: 47.1);
 
         Assert.Equal([1, 47], job.Billed);
+        Assert.Empty((await job.StateAsync()).UnfinishedRuns);
+        Assert.False(await cluster.Replicas[0].Node.RetryJobAsync(Job.Name, job.Midnight.AddHours(25)));
+    });
+
+    [Fact]
+    public void A_requested_run_of_a_new_job_counts_for_its_date() => Deployment.Run(async cluster =>
+    {
+        var job = await Job.StartAsync(cluster, "30 0 * * *");
+        await cluster.Replicas[0].Node.RunJobAsync(Job.Name);
+        await job.UntilAsync(hours: 2);
+
+        await job.EditAsync("0 3 * * *");
+        await job.UntilAsync(hours: 4);
+
+        Assert.Equal([0.5], job.Billed);
+        Assert.Single(cluster.Replicas[0].Log, line => line.Contains("gives up", StringComparison.Ordinal));
     });
 
     [Fact]

@@ -2,7 +2,7 @@ using AspireElection.Telemetry;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Reports the missed and canceled runs of one job to the log and the metrics.</summary>
+/// <summary>Reports the missed, canceled and given-up runs of one job to the log and the metrics.</summary>
 internal sealed class ClosedRunReporter(JobDefinition job, TermContext term)
 {
     private string Election => term.Context.Main.Election;
@@ -14,6 +14,9 @@ internal sealed class ClosedRunReporter(JobDefinition job, TermContext term)
             var user = term.Context.Commands.For(job).Cancel?.By ?? "a caller";
             JobLog.Canceled(term.Logger, Election, job.Name, canceled.Run.Time, user);
         }
+
+        foreach (var givenUp in closed.Where(run => run.Run.State == RunState.GivenUp))
+            JobLog.GivenUp(term.Logger, Election, job.Name, givenUp.Run.Time);
 
         var unserved = closed.Where(run => run.Run.State is RunState.Missed or RunState.Overtaken).ToList();
         if (unserved.Count > 0)

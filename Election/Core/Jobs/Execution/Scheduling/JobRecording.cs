@@ -3,8 +3,7 @@ namespace AspireElection.Jobs;
 /// <summary>Applies the events of a job to its record. It has no I/O, clock or lock.</summary>
 internal static class JobRecording
 {
-    private const string GivenUpReason =
-        "The schedule was edited, and a run of the previous schedule has succeeded on the same date.";
+    private const string GivenUpReason = "The schedule was edited, and another run has succeeded on the same date.";
 
     /// <summary>Records a plan, with the runs that it has closed.</summary>
     public static RecordDraft WithPlan(

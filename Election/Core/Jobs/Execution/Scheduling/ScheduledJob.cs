@@ -19,6 +19,7 @@ internal sealed class ScheduledJob : ActiveWork
     private volatile bool _hasBegun;
     private volatile bool _hasUnreadableRecord;
     private long _saveAgainAt = long.MaxValue;
+    private JobPlan _acknowledged;
     private JobAttempt? _attempt;
     private JobResult? _result;
     private OtherKind? _otherKind;
@@ -45,11 +46,11 @@ internal sealed class ScheduledJob : ActiveWork
 
         var now = Moment.Of(term.Clock);
         _history = slot.Current is ScheduledJob earlier
-            ? JobRules.KeepServed(journal.History, earlier.Plan)
+            ? JobRules.KeepServed(journal.History, earlier._acknowledged)
             : journal.History;
         var commands = term.ExchangeCommands(_job, _history.Plan.Control, existed);
         _otherKind = commands.OtherKind;
-        Plan = Restore(commands, now);
+        Plan = _acknowledged = Restore(commands, now);
         if (!existed && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
             Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
     }
@@ -289,6 +290,9 @@ internal sealed class ScheduledJob : ActiveWork
 
     private void OnRecorded()
     {
+        if (_journal.IsWritten)
+            _acknowledged = Plan;
+
         Slot.OnRecorded(_journal.IsWritten ? _firstTerm : null);
         _failures?.OnSaved();
         _hasBegun = true;

@@ -14,7 +14,7 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
 {
     public bool IsPaused => Pause?.IsPaused == true;
 
-    /// <summary>When the last read of the commands began, or null if no later one is expected.</summary>
+    /// <summary>When the last successful read of the commands began, or null if there was none.</summary>
     public DateTimeOffset? ReadAt { get; init; }
 
     /// <summary>The last time that partitioned work was disabled on all nodes, or enabled again, or null.</summary>

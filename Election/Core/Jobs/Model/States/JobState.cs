@@ -122,8 +122,8 @@ public sealed record JobState
     /// <see cref="ILeaderElection.RetryJobAsync"/>. They are stored under a separate ledger key.
     /// </summary>
     /// <remarks>
-    /// An occurrence that came due while the job was paused is listed as missed from the resume on, unless the job is
-    /// due more than hourly. Those of a disabled job are not listed. An entry whose run has left
+    /// An occurrence that came due while the job was paused is listed as missed, unless the job is due
+    /// more than hourly. Those of a disabled job are not listed. An entry whose run has left
     /// <see cref="LastRuns"/> keeps only its times, outcome, node, trace and the beginning of its error.
     /// </remarks>
     [JsonIgnore]

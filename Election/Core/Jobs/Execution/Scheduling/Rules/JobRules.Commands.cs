@@ -10,7 +10,7 @@ internal static partial class JobRules
     public static JobPlan OnRequested(JobPlan plan, string id, DateTimeOffset time) =>
         plan with { Requests = plan.Requests.Add(RequestScope.Process, id, time) };
 
-    /// <summary>Adds the commands that this node has served in an earlier term. The store may lack them.</summary>
+    /// <summary>Adds the served commands of a plan that the store has acknowledged, and may have lost.</summary>
     public static JobHistory KeepServed(JobHistory past, JobPlan earlier)
     {
         var stored = past.Plan;

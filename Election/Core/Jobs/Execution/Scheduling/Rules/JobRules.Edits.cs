@@ -26,6 +26,22 @@ internal static partial class JobRules
     private static JobPlan BeginEditAt(JobPlan plan, DateTimeOffset first) =>
         plan.Edit is { } edit ? plan with { Edit = edit with { First = first } } : plan;
 
+    /// <summary>Notes a success, and gives up the listed occurrence that it has replaced on the same date.</summary>
+    private static JobPlan FinishDate(JobPlan plan, JobRun run)
+    {
+        var done = run.Cause == RunCause.Request ? FindLastDue(plan, run.Time) : run.Time;
+        plan = plan with { LastDone = plan.LastDone > done ? plan.LastDone : done };
+        if (plan.Edit is not { } edit || done < edit.First || !SharesDate(plan, done, edit.LastDue))
+            return plan;
+
+        var isListed = plan.Unfinished.Any(listed => listed.Time == edit.LastDue);
+        var isCurrent = plan.Current?.Time == edit.LastDue;
+        return isListed && !isCurrent ? GiveUp(plan, edit.LastDue) : plan;
+    }
+
+    private static JobPlan GiveUp(JobPlan plan, DateTimeOffset time) =>
+        Close(plan, JobRun.Scheduled(time), RunState.GivenUp);
+
     /// <summary>Gives up the next occurrence without waiting for it, so that no reader expects it.</summary>
     private static JobPlan GiveUpRepeatedDate(JobPlan plan, Moment now)
     {
@@ -33,16 +49,14 @@ internal static partial class JobRules
             return plan;
 
         var next = plan.Schedule.NextAfter(time);
-        plan = Close(plan, JobRun.Scheduled(time), RunState.GivenUp);
-        return BeginEditAt(MoveSchedule(plan, next, now), next ?? time);
+        return BeginEditAt(MoveSchedule(GiveUp(plan, time), next, now), next ?? time);
     }
 
     /// <summary>Whether a daily job has succeeded on the date of an occurrence, under its previous schedule.</summary>
-    private static bool RepeatsDate(JobPlan plan, DateTimeOffset time)
-    {
-        if (plan is not { Edit: { WasDaily: true } edit, LastDone: { } done } || done > edit.LastDue)
-            return false;
+    private static bool RepeatsDate(JobPlan plan, DateTimeOffset time) =>
+        plan.LastDone is { } done && done <= plan.Edit?.LastDue && SharesDate(plan, time, done);
 
-        return plan.Schedule.DateOf(time) == plan.Schedule.DateOf(done) && plan.Schedule.IsAtMostDaily(time);
-    }
+    private static bool SharesDate(JobPlan plan, DateTimeOffset time, DateTimeOffset other) =>
+        plan.Edit is { WasDaily: true } && plan.Schedule.DateOf(time) == plan.Schedule.DateOf(other) &&
+        plan.Schedule.IsAtMostDaily(time);
 }

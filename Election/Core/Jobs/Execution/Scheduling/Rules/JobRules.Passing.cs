@@ -77,7 +77,7 @@ internal static partial class JobRules
             return plan;
 
         if (RepeatsDate(plan, passed))
-            return Close(plan, JobRun.Scheduled(passed), RunState.GivenUp);
+            return GiveUp(plan, passed);
 
         plan = BeginEditAt(ForgetClosedRun(CloseWaitingRun(plan)), passed);
         return PassOver(plan, passed, passed.AddTicks(1), plan.Control.IsPaused);

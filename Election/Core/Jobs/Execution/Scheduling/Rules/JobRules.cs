@@ -14,20 +14,16 @@ internal static partial class JobRules
     {
         var closed = run with { State = outcome, RepeatAt = null };
         plan = plan with { Closed = [.. plan.Closed, new(closed, WasRunning: run.State == RunState.Running, count)] };
-        if (outcome == RunState.Done)
+        if (outcome is RunState.Done or RunState.GivenUp)
         {
-            var isLatest = IsOccurrence(plan, run) && !(plan.LastDone > run.Time);
-            return plan with
-            {
-                Unfinished = UnfinishedRun.Remove(plan.Unfinished, run.Time),
-                LastDone = isLatest ? run.Time : plan.LastDone,
-            };
+            plan = plan with { Unfinished = UnfinishedRun.Remove(plan.Unfinished, run.Time) };
+            return outcome == RunState.Done && plan.Schedule.IsCron ? FinishDate(plan, run) : plan;
         }
 
         if (outcome == RunState.Canceled && run.Version is { } version)
             return WithCanceledVersion(plan, version);
 
-        return outcome is RunState.Overtaken or RunState.GivenUp ? plan : ListAsUnfinished(plan, closed);
+        return outcome == RunState.Overtaken ? plan : ListAsUnfinished(plan, closed);
     }
 
     /// <summary>Rule 2, replacement: the latest due occurrence closes everything that waits before it.</summary>

@@ -71,7 +71,7 @@ internal enum RunState
     Overtaken,
     Canceled,
 
-    /// <summary>An edit of the schedule has put an occurrence on a date that has already succeeded.</summary>
+    /// <summary>After an edit of the schedule, another occurrence has succeeded on the same date.</summary>
     GivenUp,
 }
 
