@@ -72,6 +72,8 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
 
     private const string Read = "SELECT key, value FROM election_ledger WHERE election = $1 AND starts_with(key, $2)";
     private const string ReadValue = "SELECT value FROM election_ledger WHERE election = $1 AND key = $2";
+    private const string ReadValues =
+        "SELECT election, key, value FROM election_ledger WHERE election = ANY($1) AND key = ANY($2)";
     private const string ReadLog = "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position";
 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
@@ -88,6 +90,17 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             row => Unescape(row.GetString(0)),
             cancellationToken))
             .SingleOrDefault();
+
+    public async Task<Dictionary<string, string>[]> ReadValuesAsync(
+        string[] elections, string[] keys, CancellationToken cancellationToken)
+    {
+        var rows = await pool.QueryAsync(
+            () => [Sql.Command(ReadValues, elections, Array.ConvertAll(keys, Escape))],
+            row => (Election: row.GetString(0), Entry: (Unescape(row.GetString(1)), Unescape(row.GetString(2)))),
+            cancellationToken);
+        var entries = rows.ToLookup(row => row.Election, row => row.Entry);
+        return Array.ConvertAll(elections, election => entries[election].ToDictionary());
+    }
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {

@@ -37,6 +37,20 @@ internal sealed class RedisLedger(RedisCalls calls)
         (string?)await calls.ExecuteAsync(
             db => db.ExecuteAsync("HGET", RedisKeys.Ledger(election), key), cancellationToken);
 
+    public async Task<Dictionary<string, string>[]> ReadValuesAsync(
+        string[] elections, string[] keys, CancellationToken cancellationToken)
+    {
+        // The commands are pipelined. Each has one key, because the ledgers of a cluster are in different slots.
+        var reads = elections.Select(async election =>
+        {
+            var values = await calls.ExecuteAsync(
+                db => db.ExecuteAsync("HMGET", [RedisKeys.Ledger(election), .. keys]), cancellationToken);
+            return keys.Zip((string?[])values!).Where(entry => entry.Second is not null)
+                .ToDictionary(entry => entry.First, entry => entry.Second!);
+        });
+        return await Task.WhenAll(reads);
+    }
+
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
         ChangeAsync(term, key, [value], cancellationToken);
 

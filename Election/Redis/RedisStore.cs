@@ -130,6 +130,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
     {
         Clock = _clock,
         ReadValueAsync = _ledger.ReadValueAsync,
+        ReadValuesAsync = _ledger.ReadValuesAsync,
         RenewBlocking = _blockingRenewer is null ? null : _blockingRenewer.Renew,
         StartCheck = _calls.Servers.VerifyIfConnectedAsync,
     };

@@ -21,14 +21,18 @@ internal sealed record AdminJob(
     DateTimeOffset? LastSuccess,
     IReadOnlyList<PastRun> LastRuns,
     IReadOnlyList<PastRun> UnfinishedRuns,
+    long UnfinishedCount,
+    long OwedCount,
     PartitionSummary? Partitions)
 {
     public static AdminJob From(JobState state) => new(
         state.Job, state.Schedule, state.Status.ToString().ToLowerInvariant(), state.IsPaused, state.Progress,
         state.NextRun, state.LastRun, state.LastNode, state.LastDurationMs, state.LastError, state.Runs,
-        state.Interrupted, state.LastSuccess, state.LastRuns, state.UnfinishedRuns, state.Partitions);
+        state.Interrupted, state.LastSuccess, state.LastRuns, state.UnfinishedRuns, state.UnfinishedCount,
+        state.OwedCount, state.Partitions);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(AdminJob[]))]
+[JsonSerializable(typeof(IAsyncEnumerable<UnfinishedOccurrence>))]
 internal sealed partial class AdminJson : JsonSerializerContext;

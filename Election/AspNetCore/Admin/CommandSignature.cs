@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using AspireElection.Stores;
 
 namespace AspireElection.AspNetCore.Admin;
 
@@ -12,6 +13,9 @@ namespace AspireElection.AspNetCore.Admin;
 /// </summary>
 internal static class CommandSignature
 {
+    /// <summary>Repeats the note of a response, escaped as in a URL, because a sender reads no body.</summary>
+    public const string NoteHeader = "Election-Note";
+
     /// <summary>
     /// The <c>Authorization</c> scheme of a signed admin command. Its parameter is the nonce and the HMAC, separated by
     /// a colon.
@@ -59,7 +63,8 @@ internal static class CommandSignature
         string pathAndQuery,
         string node,
         string token,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        Action<string>? onNote = null)
     {
         string nonce;
         using (var nonceRequest =
@@ -79,6 +84,9 @@ internal static class CommandSignature
         request.Headers.Authorization =
             new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, uri.PathAndQuery)}");
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        if (response.Headers.TryGetValues(NoteHeader, out var notes))
+            onNote?.Invoke(UntrustedText.Line(Uri.UnescapeDataString(notes.First())));
+
         return response.StatusCode;
     }
 }

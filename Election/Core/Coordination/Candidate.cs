@@ -208,7 +208,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         Work.Operator.SetPausedAsync(job, isPaused: false, user: null, cancellationToken);
 
     /// <inheritdoc/>
-    public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
+    public Task<RunSelection> RunJobAsync(string job, CancellationToken cancellationToken = default) =>
         Work.RequestRunAsync(job, cancellationToken);
 
     /// <inheritdoc/>
@@ -225,7 +225,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         Work.Operator.RetryAsync(job, scheduledTime, cancellationToken);
 
     /// <inheritdoc/>
-    public Task RunOccurrenceAsync(
+    public Task<RunSelection> RunOccurrenceAsync(
         string job, DateTimeOffset scheduledTime, string? key = null, CancellationToken cancellationToken = default) =>
         Work.Operator.BackfillAsync(job, scheduledTime, key, cancellationToken);
 
@@ -233,6 +233,21 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     public Task<bool> DismissOccurrenceAsync(
         string job, DateTimeOffset scheduledTime, string? key = null, CancellationToken cancellationToken = default) =>
         Work.Operator.DismissAsync(job, scheduledTime, key, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<UnfinishedOccurrence> GetUnfinishedRunsAsync(
+        string job, RunFilter? filter = null, CancellationToken cancellationToken = default) =>
+        Work.Operator.ListUnfinishedAsync(job, filter ?? RunFilter.All, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<long> RetryUnfinishedRunsAsync(
+        string job, RunFilter filter, CancellationToken cancellationToken = default) =>
+        Work.Operator.RetryRangeAsync(job, filter, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<long> DismissUnfinishedRunsAsync(
+        string job, RunFilter filter, CancellationToken cancellationToken = default) =>
+        Work.Operator.DismissRangeAsync(job, filter, cancellationToken);
 
     /// <inheritdoc/>
     public Task<PartitionMap> GetPartitionsAsync(string service, CancellationToken cancellationToken = default) =>

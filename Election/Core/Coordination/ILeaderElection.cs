@@ -10,7 +10,7 @@ namespace AspireElection;
 /// <c>AddElection</c> registers it with the election's name as the key, and without a key if the host has only one
 /// election. <see cref="Candidate"/> implements it.
 /// </remarks>
-public interface ILeaderElection
+public partial interface ILeaderElection
 {
     /// <summary>The election's name.</summary>
     string Election { get; }
@@ -223,11 +223,12 @@ public interface ILeaderElection
     /// </para>
     /// <para>
     /// For a partitioned cron job, the call also reads every partition's state. If any have not finished the latest
-    /// occurrence, only those run, with its time.
+    /// occurrence, only those run, with its time. A key that did not exist at that occurrence is omitted.
     /// </para>
     /// </remarks>
     /// <param name="job">The name of the job or hosted service.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
+    /// <returns>The keys that were omitted.</returns>
     /// <exception cref="ArgumentException">Neither this node nor the store knows a job with that name.</exception>
     /// <exception cref="InvalidOperationException">
     /// The job is disabled, is a service that is paused or already running, or is <c>migrations</c> and this node does
@@ -236,7 +237,7 @@ public interface ILeaderElection
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.
     /// </exception>
-    Task RunJobAsync(string job, CancellationToken cancellationToken = default);
+    Task<RunSelection> RunJobAsync(string job, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Requests one run of a partitioned job for one key, regardless of its schedule and even if it is paused. Any node
@@ -294,98 +295,6 @@ public interface ILeaderElection
     /// The store is unavailable. The command may still have been stored.
     /// </exception>
     Task<bool> CancelJobAsync(string job, CancellationToken cancellationToken = default);
-
-    /// <summary>
-    /// Runs one occurrence of a cron job again, with the same <see cref="JobContext.ScheduledTime"/>, if it is among
-    /// the job's <see cref="JobState.UnfinishedRuns"/>. Of a partitioned job, only the partitions that list it run. Any
-    /// node can call it, and retries of different times do not replace each other.
-    /// </summary>
-    /// <remarks>
-    /// <para>
-    /// The call returns when the command is stored. The retry starts when no other run of the job is in progress or
-    /// due, even if the job is paused or its <see cref="JobSchedule.StartWithin"/> window has passed. An earlier
-    /// occurrence gets one attempt, whose outcome does not affect the job's health. The latest occurrence continues as
-    /// after <see cref="RunJobAsync"/>.
-    /// </para>
-    /// <para>
-    /// Retries run in order, and a job that is always due never starts one. An interrupted retry is repeated, unless
-    /// the job has <see cref="JobRetry.Never"/> or three nodes have crashed during it. The outcome of an earlier
-    /// occurrence changes <c>UnfinishedRuns</c> and <c>LastRuns</c>, but not the job's backoff, <c>LastError</c> or
-    /// <c>LastSuccess</c>.
-    /// </para>
-    /// <para>
-    /// For a partitioned job, the call reads every partition's state, and each retry counts toward
-    /// <c>MaxConcurrentRuns</c>.
-    /// </para>
-    /// </remarks>
-    /// <param name="job">The name of the job.</param>
-    /// <param name="scheduledTime">The <see cref="PastRun.ScheduledTime"/> of an unfinished run, in any offset.</param>
-    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <returns>
-    /// False if the stored states show that there is nothing to retry. True if there is, or if only the job's next
-    /// leader or owner can determine that.
-    /// </returns>
-    /// <exception cref="ArgumentException">
-    /// The job is unknown or has no cron schedule, or the time is in the future.
-    /// </exception>
-    /// <exception cref="InvalidOperationException">The job is disabled, or 100 other retries wait.</exception>
-    /// <exception cref="StoreUnavailableException">
-    /// The store is unavailable. The command may still have been stored.
-    /// </exception>
-    Task<bool> RetryJobAsync(string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken = default);
-
-    /// <summary>
-    /// Runs any past occurrence of a cron job, with that <see cref="JobContext.ScheduledTime"/>, even if it has already
-    /// succeeded or precedes the job's first run. Any node can call it.
-    /// </summary>
-    /// <remarks>
-    /// <para>
-    /// The call returns when the command is stored. The run waits, starts and is repeated after an interruption like a
-    /// retry by <see cref="RetryJobAsync"/>. If it fails, it is listed in <see cref="JobState.UnfinishedRuns"/>.
-    /// </para>
-    /// <para>
-    /// For a partitioned job, the call reads every partition's state, and a key that is listed later does not run.
-    /// Restoring a backup of the store can drop or repeat the request.
-    /// </para>
-    /// </remarks>
-    /// <param name="job">The name of the job.</param>
-    /// <param name="scheduledTime">An occurrence of the job's current schedule, in any offset.</param>
-    /// <param name="key">The key of the only partition to run, or null for the whole job.</param>
-    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <exception cref="ArgumentException">
-    /// The job or key is unknown, the job has no cron schedule, or the time is not one of its past occurrences.
-    /// </exception>
-    /// <exception cref="InvalidOperationException">
-    /// The job is disabled, its key source fails, or 100 other occurrences wait.
-    /// </exception>
-    /// <exception cref="StoreUnavailableException">
-    /// The store is unavailable. The command may still have been stored.
-    /// </exception>
-    Task RunOccurrenceAsync(
-        string job, DateTimeOffset scheduledTime, string? key = null, CancellationToken cancellationToken = default);
-
-    /// <summary>
-    /// Removes an occurrence from a cron job's <see cref="JobState.UnfinishedRuns"/> without running it. The job's
-    /// history and health do not change. Any node can call it.
-    /// </summary>
-    /// <remarks>
-    /// The call returns when the command is stored. The job applies it within
-    /// <see cref="ElectionOptions.RetryPeriod"/>, or when its run in progress has ended.
-    /// </remarks>
-    /// <param name="job">The name of the job.</param>
-    /// <param name="scheduledTime">The <see cref="PastRun.ScheduledTime"/> of an unfinished run, in any offset.</param>
-    /// <param name="key">The key of one partition, or null for the whole job.</param>
-    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <returns>False if the occurrence is not listed.</returns>
-    /// <exception cref="ArgumentException">The job or key is unknown.</exception>
-    /// <exception cref="InvalidOperationException">
-    /// The occurrence is still being attempted, or 100 other dismissals wait.
-    /// </exception>
-    /// <exception cref="StoreUnavailableException">
-    /// The store is unavailable. The command may still have been stored.
-    /// </exception>
-    Task<bool> DismissOccurrenceAsync(
-        string job, DateTimeOffset scheduledTime, string? key = null, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Returns which node owns each partition of a service or job. A node that runs it responds from memory while its

@@ -7,8 +7,8 @@ namespace AspireElection.Jobs;
 /// <summary>Lists the leader's work, and each partitioned job or service as one entry.</summary>
 internal sealed class JobList(ElectionContext context, Workload workload)
 {
-    /// <summary>A partition's record costs one request, and a job can have thousands of partitions.</summary>
-    private const int MaxRecords = 32;
+    /// <summary>A partition's record can cost one request, and a job can have thousands of partitions.</summary>
+    private const int SampleSize = 32;
 
     /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
     public async Task<IReadOnlyList<JobState>> ReadAsync(CancellationToken cancellationToken)
@@ -20,7 +20,8 @@ internal sealed class JobList(ElectionContext context, Workload workload)
         var partitioned = await Task.WhenAll(own.Keys.Union(stored.Commands.Partitioned)
             .Where(name => !stored.Jobs.Any(job => job.Job == name && IsLeaderWork(job, own.ContainsKey(name))))
             .Select(name => SummarizeAsync(name, own.GetValueOrDefault(name), stored.Commands, cancellationToken)));
-        var jobs = partitioned.Concat(stored.Jobs).DistinctBy(job => job.Job);
+        var now = (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
+        var jobs = partitioned.Concat(stored.Jobs.Select(job => job.WithOwedAt(now))).DistinctBy(job => job.Job);
         return [.. jobs.OrderBy(job => job.Job, StringComparer.Ordinal)];
     }
 
@@ -36,17 +37,14 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             : await new PartitionReader(context.Store, context.Election, name, context.Clock)
                 .ReadAsync(commands, cancellationToken);
         var isService = own?.IsService ?? commands.IsPartitionedService(name) == true;
-        // A service's record is current only after a failure.
-        var sample = map.Partitions.Where(partition => !isService || partition.Status == PartitionStatus.Failed)
-            .OrderBy(partition => partition.Status != PartitionStatus.Failed)
-            .ThenBy(partition => partition.Status != PartitionStatus.Running)
-            .ThenBy(partition => partition.Owner is null)
-            .Take(MaxRecords)
-            .Select(partition => partition.Key)
-            .ToHashSet();
-        var records = await map.ReadStatesAsync(sample.Contains, cancellationToken);
+        var isCron = own?.Schedule is { IsCron: true };
+        var records = isCron ? [] : await ReadSampleAsync(map, isService, cancellationToken);
+        // Any partition of a cron job can have unfinished runs.
+        if (isCron || map.RemovedKeys.Count > 0 || records.Exists(each => each.State?.HasCronSchedule == true))
+            records = await map.ReadAllStatesAsync(cancellationToken);
+
         var recorded = records.Where(each => each.State is not null).Select(each => (each.Partition, each.State!));
-        var state = Combine(map, [.. recorded], sample.Count, isService);
+        var state = Combine(map, [.. recorded], records.Count(each => !each.Partition.IsRemoved), isService);
         if (own is not null && state.Schedule.Length == 0)
             state = state with { Schedule = own.ScheduleText };
 
@@ -59,9 +57,24 @@ internal sealed class JobList(ElectionContext context, Workload workload)
         return state.WithControl(commands.PauseOf(name)?.IsPaused == true, isDisabled);
     }
 
-    private static JobState Combine(
-        PartitionMap map, List<(PartitionState Partition, JobState State)> records, int sampled, bool isService)
+    /// <summary>A service's record is current only after a failure.</summary>
+    private static Task<List<(PartitionState Partition, JobState? State)>> ReadSampleAsync(
+        PartitionMap map, bool isService, CancellationToken cancellationToken)
     {
+        var sample = map.Partitions.Where(partition => !isService || partition.Status == PartitionStatus.Failed)
+            .OrderBy(partition => partition.Status != PartitionStatus.Failed)
+            .ThenBy(partition => partition.Status != PartitionStatus.Running)
+            .ThenBy(partition => partition.Owner is null)
+            .Take(SampleSize)
+            .Select(partition => partition.Key)
+            .ToHashSet();
+        return map.ReadStatesAsync(sample.Contains, cancellationToken);
+    }
+
+    private static JobState Combine(
+        PartitionMap map, List<(PartitionState Partition, JobState State)> all, int sampled, bool isService)
+    {
+        var records = all.FindAll(each => !each.Partition.IsRemoved);
         var statuses = map.Partitions.ToDictionary(partition => partition.Key, partition => partition.Status);
         // A job's record is more recent than its owner's report.
         foreach (var (partition, state) in isService ? [] : records)
@@ -95,11 +108,17 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             LastRun = latest?.LastRun,
             LastNode = latest?.LastNode,
             LastDurationMs = latest?.LastDurationMs,
-            LastSuccess = states.Min(state => state.LastSuccess),
+            // A key that has ended has no further success.
+            LastSuccess = states.Where(state => !HasEnded(state)).Min(state => state.LastSuccess),
             NextRun = states.Min(state => state.NextRun),
-            UnfinishedRuns = MergeUnfinished(states),
+            UnfinishedRuns = MergeUnfinished(all.ConvertAll(each => each.State)),
+            UnfinishedCount = all.Sum(each => each.State.UnfinishedCount),
+            OwedCount = states.Sum(state => state.OwedCount),
         };
     }
+
+    private static bool HasEnded(JobState state) =>
+        state.View.Record.State?.Plan is { Ends: not null, Scheduled: null };
 
     /// <summary>A retry names only a time, so each has one entry. A failure says more than another outcome.</summary>
     private static List<PastRun> MergeUnfinished(List<JobState> states) =>

@@ -11,10 +11,13 @@ namespace AspireElection.Partitions;
 internal sealed record PartitionDefinition(
     WorkDefinition Work,
     int Count,
-    Func<CancellationToken, Task<IEnumerable<string>>>? ListKeys,
+    Func<CancellationToken, Task<IEnumerable<PartitionKey>>>? ListKeys,
     PartitionOptions Options)
 {
     public string Name => Work.Name;
+
+    /// <summary>Whether the keys have occurrences, so that it matters when they were listed.</summary>
+    public bool TracksListings => Count == 0 && Work.Schedule is { IsCron: true };
 
     /// <summary>The most keys that all key sources of the election may list together.</summary>
     public int MaxKeys { get; init; } = PartitionElections.MaxPartitions;

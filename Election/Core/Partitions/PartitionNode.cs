@@ -25,10 +25,11 @@ internal sealed class PartitionNode
     private Task? _commandPoll;
     private TaskCompletionSource? _keyConfirmation;
     private volatile Lazy<PartitionMap> _map;
-    private (PartitionPlan?, long, Commands) _mappedFor;
+    private (PartitionPlan?, long, Commands, object?) _mappedFor;
     private Member? _reported;
     private long _reportedAt;
     private long? _disabledAt;
+    private long? _outdatedSince;
     private volatile bool _isLeaving;
     private volatile bool _mustReadPlan;
 
@@ -38,12 +39,12 @@ internal sealed class PartitionNode
         _wake = new WakeSignal(Clock, Context.Times.ClockCheckInterval);
         _ledger = new PlanLedger(Context.Store, Service.PlanElection, Clock);
         _roster = new Roster(Clock, Service.Self);
-        _planning = new PlanningRole(Service, _ledger, _roster, _wake.Set);
+        Local = new LocalPartitions(Service, _wake.Set);
+        _planning = new PlanningRole(Service, _ledger, _roster, Local, _wake.Set);
         _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
-        _records = new PartitionRecords(Context.Store, Context.Election, Service.Name);
-        _map = new(MapBuilder.Build(_records, null, [], default));
-        Local = new LocalPartitions(Service, _wake.Set);
+        _records = new PartitionRecords(Context.Store, Context.Election, Service.Name, Clock);
+        _map = new(MapBuilder.Build(_records, null, [], [], default));
     }
 
     public PartitionService Service { get; }
@@ -203,12 +204,14 @@ internal sealed class PartitionNode
         if (_ledger.Plan is { } plan)
         {
             var intactAt = IntactAt;
+            Local.Removed = IsPlanner && Service.Definition.TracksListings ? _ledger.Removed : null;
             if (Local.Apply(plan, IsCurrent ? _roster : null, isAvailable, intactAt) && intactAt != long.MinValue)
                 _mustReadPlan = true;
             AppliedVersion = plan.Version;
         }
 
-        if (needsStore && IsCurrent && Interlocked.Exchange(ref _keyConfirmation, null) is { } confirmation)
+        var mayConfirm = needsStore && IsCurrent && !AwaitsListing();
+        if (mayConfirm && Interlocked.Exchange(ref _keyConfirmation, null) is { } confirmation)
         {
             // The terms that have waited start inline, which must not delay the reports.
             _ = Context.Threads.Start(() => Task.FromResult(confirmation.TrySetResult()));
@@ -221,6 +224,21 @@ internal sealed class PartitionNode
             _wake.Set();
         if (needsStore && !stopping.IsCancellationRequested)
             Publish(error, isRegular);
+    }
+
+    /// <summary>
+    /// Whether new terms wait for the planner, because no node has listed the keys since an occurrence. A key may have
+    /// ended in that outage. The wait is limited, because the planner may be of a release that records no listings.
+    /// </summary>
+    private bool AwaitsListing()
+    {
+        var schedule = Service.Definition.TracksListings ? Service.Definition.Work.Schedule : null;
+        var unlisted = _ledger is { ListedAt: { } listedAt, Plan.KeyError: null }
+            ? schedule?.NextAfter(listedAt)
+            : null;
+        var isOutdated = Service.Work.Clock.GetUtcNow() - unlisted > Times.KeyRefreshPeriod + Times.ReportTimeout;
+        _outdatedSince = isOutdated && _keyConfirmation is not null ? _outdatedSince ?? Clock.GetTimestamp() : null;
+        return _outdatedSince is { } since && Clock.GetElapsedTime(since) < Times.LeaseDuration + KeySource.TimeLimit;
     }
 
     /// <summary>This creates the application's job, which must not delay the reports if it blocks.</summary>
@@ -303,10 +321,12 @@ internal sealed class PartitionNode
     private void RefreshMap()
     {
         var (plan, members, commands) = (_ledger.Plan, _roster.Responsive, Commands.For(Service.Definition.Work));
-        if ((plan, _roster.Revision, commands) != _mappedFor)
+        var removed = _ledger.Removed;
+        var inputs = (plan, _roster.Revision, commands with { ReadAt = null }, (object?)removed);
+        if (inputs != _mappedFor)
         {
-            _mappedFor = (plan, _roster.Revision, commands);
-            _map = new(() => MapBuilder.Build(_records, plan, members, commands));
+            _mappedFor = inputs;
+            _map = new(() => MapBuilder.Build(_records, plan, removed.Keys, members, commands));
         }
     }
 

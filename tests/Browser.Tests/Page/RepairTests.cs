@@ -68,6 +68,39 @@ public sealed class RepairTests
         await AspireRun.Expect(page.Locator("#said")).ToContainTextAsync("is not an occurrence of the job 'invoices'");
     }
 
+    [Fact]
+    public async Task A_range_is_retried_for_one_key_and_then_dismissed_for_all()
+    {
+        await using var chromium = await Chromium.StartAsync();
+        await using var app = CreateApplication();
+        await app.StartAsync();
+        foreach (var year in (int[])[2020, 2021, 2022])
+            await app.GetElection("shop").RunOccurrenceAsync("invoices", new(year, 1, 1, 2, 0, 0, TimeSpan.Zero));
+        await using var browser = await ElectionPage.OpenAsync(
+            chromium, new Uri($"{app.Urls.Single()}/election/"), 1280, ColorScheme.Light, script: true);
+        var page = browser.Page;
+        await page.Locator("#job-shop-invoices").GetByRole(AriaRole.Link, new() { Name = "invoices" }).ClickAsync();
+        await AspireRun.Expect(page.Locator("#unfinished .count")).ToHaveTextAsync("6");
+        started.Clear();
+
+        browser.AcceptsConfirmations = true;
+        await page.GetByLabel("From, or empty").FillAsync("2021-01-01T00:00:00Z");
+        await page.GetByLabel("Only for this key").FillAsync("contoso");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Retry all" }).ClickAsync();
+        await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("Unfinished runs: 2.");
+        await Wait.UntilAsync(() => started.SequenceEqual(["contoso 2021", "contoso 2022"]), "the range is retried");
+        Assert.StartsWith(
+            "Retry all unfinished runs of invoices from 2021-01-01T00:00:00Z through the last for the key contoso?",
+            Assert.Single(browser.Confirmations),
+            StringComparison.Ordinal);
+
+        await page.GetByLabel("Only for this key").FillAsync("");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Dismiss all" }).ClickAsync();
+
+        await AspireRun.Expect(page.Locator("#unfinished .count")).ToHaveTextAsync("2");
+        browser.AssertNoBrowserErrors();
+    }
+
     private WebApplication CreateApplication()
     {
         var builder = WebApplication.CreateBuilder();

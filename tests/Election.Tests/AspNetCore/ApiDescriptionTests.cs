@@ -34,6 +34,7 @@ public sealed class ApiDescriptionTests
         Assert.Equal(
             [
                 "GET admin/{name}/jobs (name): 200",
+                "GET admin/{name}/jobs/{job}/unfinished (name job from through key): 200",
                 "POST admin/{name}/jobs/{job}/cancel (name job): 202",
                 "POST admin/{name}/jobs/{job}/dismiss (name job scheduledTime): 202",
                 "POST admin/{name}/jobs/{job}/partitions/dismiss (name job key scheduledTime): 202",
@@ -44,6 +45,8 @@ public sealed class ApiDescriptionTests
                 "POST admin/{name}/jobs/{job}/retry (name job scheduledTime): 202",
                 "POST admin/{name}/jobs/{job}/run (name job): 202",
                 "POST admin/{name}/jobs/{job}/run-occurrence (name job scheduledTime): 202",
+                "POST admin/{name}/jobs/{job}/unfinished/dismiss (name job from through key): 202",
+                "POST admin/{name}/jobs/{job}/unfinished/retry (name job from through key): 202",
                 "POST admin/{name}/resign (name): 202",
             ],
             operations.Order(StringComparer.Ordinal));

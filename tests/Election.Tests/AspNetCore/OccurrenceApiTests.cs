@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 
@@ -35,6 +36,32 @@ public sealed class OccurrenceApiTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Unfinished_runs_are_listed_retried_and_dismissed_by_range_and_key()
+    {
+        var replica = await StartAsync();
+        await PostAsync(replica, $"invoices/run-occurrence?{Night}");
+        await PostAsync(replica, "invoices/run-occurrence?scheduledTime=2021-01-01T02:00:00Z");
+        await Wait.UntilAsync(async () => (await ListAsync("")).Split(' ').Length == 6, "all have failed");
+        _runs.Clear();
+
+        var retry = await _replicas.PostAsync(replica, "shop/jobs/invoices/unfinished/retry?key=1");
+        Assert.Equal((202, true), (retry.Status, retry.Text.Contains("Unfinished runs: 2.", StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => _runs.SequenceEqual(["1 2020", "1 2021"]), "the key's runs are retried");
+        Assert.Equal(202, await PostAsync(replica, "invoices/unfinished/dismiss?through=2020-06-01T00:00:00Z"));
+        await Wait.UntilAsync(async () => await ListAsync("") == "0:2021 1:2021 2:2021", "the first year is dismissed");
+
+        Assert.Equal("2:2021", await ListAsync("?key=2&from=2021-01-01T03:00:00%2B01:00"));
+        Assert.Equal(409, await PostAsync(replica, "invoices/unfinished/retry?through=2020-06-01T00:00:00Z"));
+
+        async Task<string> ListAsync(string query)
+        {
+            var address = new Uri(replica.Root, $"shop/jobs/invoices/unfinished{query}");
+            var runs = JsonNode.Parse(await _replicas.Http.GetStringAsync(address))!.AsArray();
+            return string.Join(' ', runs.Select(run => $"{run!["key"]}:{$"{run["scheduledTime"]}"[..4]}"));
+        }
+    }
+
+    [Fact]
     public async Task A_wrong_time_job_key_or_user_is_refused()
     {
         var replica = await StartAsync();
@@ -50,6 +77,12 @@ public sealed class OccurrenceApiTests : IAsyncDisposable
             ($"invoices/partitions/run-occurrence?key=0&key=1&{Night}", 400),
             ($"invoices/partitions/run-occurrence?key=&{Night}", 404),
             ($"invoices/partitions/run-occurrence?key=3&{Night}", 404),
+            ($"invoices/unfinished/dismiss?{Night}", 400),
+            ("invoices/unfinished/dismiss?from=", 400),
+            ("invoices/unfinished/dismiss?key=0&key=1", 400),
+            ("invoices/unfinished/retry?from=2021-01-01T00:00:00Z&through=2020-01-01T00:00:00Z", 400),
+            ("invoices/unfinished/retry?key=3", 404),
+            ("other/unfinished/retry", 404),
             ($"report/run-occurrence?{Night}", 400),
             ($"other/run-occurrence?{Night}", 404),
         ];

@@ -36,7 +36,15 @@ function occurrenceQuestion(form, button) {
   return `Run ${time.value.trim()} of ${button.value}${partition ? keys : ""}? ${button.dataset.confirm}`;
 }
 
+function rangeQuestion(form, button) {
+  const { from, through, partition } = form.elements;
+  const times = `from ${from.value.trim() || "the first"} through ${through.value.trim() || "the last"}`;
+  const key = partition?.value ? ` for the key ${partition.value}` : "";
+  return `${button.textContent.trim()} unfinished runs of ${button.value} ${times}${key}? ${button.dataset.confirm}`;
+}
+
 function questionOf(form, button) {
+  if (form.id === "range") return rangeQuestion(form, button);
   if (form.id === "occurrence") return occurrenceQuestion(form, button);
   if (button?.name !== "drill" || !["kill", "all"].includes(button.value)) return button?.dataset.confirm;
   const option = form.elements.node.selectedOptions[0];

@@ -155,6 +155,8 @@ internal static class CommandEndpoints
         var candidate = page.Get<PageSettings>().LocalCandidate!(submission.Election);
         var result = submission switch
         {
+            { Kind.JobCommand: { } command, Job: { } job, Range: { } runs } =>
+                await AdminJobCommands.ExecuteForRangeAsync(http, candidate, command, job, runs),
             { Kind.JobCommand: { } command, Job: { } job, ScheduledTime: { } time } =>
                 await AdminJobCommands.ExecuteForOccurrenceAsync(
                     http, candidate, command, job, time, submission.PartitionKey),
@@ -173,7 +175,7 @@ internal static class CommandEndpoints
             CommandAudit.Log(http, candidate, "resign");
         var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job);
         var link = isFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range);
-        return IsFromScript(http) ? Results.Text(receipt.Text) : new SeeOther(link);
+        return IsFromScript(http) ? Results.Text($"{receipt.Text} {result.Note}".TrimEnd()) : new SeeOther(link);
     }
 
     private static async Task<CommandResult> ResignAsync(CommandSubmission submission, ElectionPage page)

@@ -21,12 +21,21 @@ internal sealed record CommandKind(string Name, string Title, bool HasDuration)
     public static readonly CommandKind RunOccurrence = ForJob(OperatorCommand.RunOccurrence, "Run occurrence");
     public static readonly CommandKind Dismiss = ForJob(OperatorCommand.Dismiss, "Dismiss");
 
+    public static readonly CommandKind RetryRange =
+        new("retry-range", "Retry all", HasDuration: false) { JobCommand = OperatorCommand.RetryRange };
+
+    public static readonly CommandKind DismissRange =
+        new("dismiss-range", "Dismiss all", HasDuration: false) { JobCommand = OperatorCommand.DismissRange };
+
     public static readonly CommandKind RunPartition =
         new("run-partition", "Run this partition", HasDuration: false) { JobCommand = OperatorCommand.RunPartition };
 
     /// <summary>The commands that apply to a job and inject no fault.</summary>
     public static readonly IReadOnlyList<CommandKind> JobCommands =
-        [RunJob, PauseJob, ResumeJob, CancelJob, RetryJob, RunOccurrence, Dismiss, RunPartition];
+    [
+        RunJob, PauseJob, ResumeJob, CancelJob, RetryJob, RunOccurrence, Dismiss, RetryRange, DismissRange,
+        RunPartition,
+    ];
 
     /// <summary>Runs every failover test in sequence and produces a scorecard of the results.</summary>
     public static readonly CommandKind RunAll = new("all", "Run all tests", HasDuration: false);

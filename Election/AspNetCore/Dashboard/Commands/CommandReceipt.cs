@@ -23,6 +23,10 @@ internal sealed record CommandReceipt(string Election, CommandKind Kind, string?
                 return $"The request to run an occurrence of {Job} was accepted.";
             if (Kind == CommandKind.Dismiss)
                 return $"The request to dismiss an occurrence of {Job} was accepted.";
+            if (Kind == CommandKind.RetryRange)
+                return $"The request to retry the unfinished runs of {Job} was accepted.";
+            if (Kind == CommandKind.DismissRange)
+                return $"The request to dismiss the unfinished runs of {Job} was accepted.";
             return $"The request to {Kind.JobCommand} {Job} was accepted.";
         }
     }

@@ -20,6 +20,9 @@ internal sealed record CommandRun
     /// <inheritdoc cref="CommandSubmission.ScheduledTime"/>
     public string? ScheduledTime { get; init; }
 
+    /// <inheritdoc cref="CommandSubmission.Range"/>
+    public AspNetCore.Admin.RangeQuery? Range { get; init; }
+
     /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }
 

@@ -28,6 +28,9 @@ internal sealed record CommandSubmission(
     /// <summary>The fields in which an admin enters an occurrence to run, and optionally a partition's key.</summary>
     public const string TimeField = "time", PartitionField = "partition";
 
+    /// <summary>The fields in which an admin enters the ends of a range of unfinished runs.</summary>
+    public const string FromField = "from", ThroughField = "through";
+
     /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
@@ -35,6 +38,9 @@ internal sealed record CommandSubmission(
 
     /// <summary>The occurrence, as the admin API takes it, or null for another command.</summary>
     public string? ScheduledTime { get; init; }
+
+    /// <summary>The unfinished runs to retry or dismiss, or null for another command.</summary>
+    public RangeQuery? Range { get; init; }
 
     /// <inheritdoc cref="CommandRun.IsPolled"/>
     public bool IsPolled { get; init; }
@@ -48,7 +54,8 @@ internal sealed record CommandSubmission(
                 return null;
 
             var target = PartitionKey is null ? Job : IdOf(Job, PartitionKey);
-            return Kind.Name + target + (ScheduledTime is null ? null : RunRequest.Hash(ScheduledTime));
+            var times = ScheduledTime ?? Range?.ToQueryString();
+            return Kind.Name + target + (times is null ? null : RunRequest.Hash(times));
         }
     }
 
@@ -68,6 +75,7 @@ internal sealed record CommandSubmission(
         Job = Job,
         PartitionKey = PartitionKey,
         ScheduledTime = ScheduledTime,
+        Range = Range,
         IsPolled = IsPolled,
     };
 
@@ -107,8 +115,16 @@ internal sealed record CommandSubmission(
                 ? new(snapshot.Election, kind, null, null, nonce, jobName)
                 {
                     ScheduledTime = form[TimeField].ToString().Trim(),
-                    PartitionKey = form[PartitionField].ToString() is { Length: > 0 } key ? key : null,
+                    PartitionKey = Find(PartitionField),
                 }
+                : null;
+        }
+
+        if (kind == CommandKind.RetryRange || kind == CommandKind.DismissRange)
+        {
+            var range = new RangeQuery(Find(FromField)?.Trim(), Find(ThroughField)?.Trim(), Find(PartitionField));
+            return snapshot.HasJob(jobName)
+                ? new(snapshot.Election, kind, null, null, nonce, jobName) { Range = range }
                 : null;
         }
 
@@ -135,5 +151,7 @@ internal sealed record CommandSubmission(
             return new(snapshot.Election, kind, null, length, nonce);
         var member = FailoverTestTargets.Find(snapshot, form[NodeField]);
         return member is null ? null : new(snapshot.Election, kind, member.Id, length, nonce);
+
+        string? Find(string field) => form[field].ToString() is { Length: > 0 } text ? text : null;
     }
 }

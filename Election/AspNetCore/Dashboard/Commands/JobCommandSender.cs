@@ -34,12 +34,13 @@ internal sealed class JobCommandSender(
         CommandRun? firstRefusal = null;
         foreach (var (node, address) in Targets(snapshot))
         {
-            var (error, tryNext) = await SendAsync(command, node, address);
+            string? note = null;
+            var (error, tryNext) = await SendAsync(command, node, address, onNote: text => note = $". {text}");
             var result = command with
             {
                 Node = node.NodeId,
                 State = error is null ? CommandState.Obeyed : CommandState.Refused,
-                Note = error ?? $"{node.NodeId} accepted the job command; the job's page shows the outcome",
+                Note = error ?? $"{node.NodeId} accepted the job command; the job's page shows the outcome{note}",
             };
             if (!tryNext)
                 return result;
@@ -51,6 +52,7 @@ internal sealed class JobCommandSender(
 
     private static string RouteOf(CommandRun command) => command switch
     {
+        { Range: { } range } => command.Kind.JobCommand + range.ToQueryString(),
         { PartitionKey: { } key, ScheduledTime: { } time } =>
             $"{OperatorCommand.PartitionPrefix}{command.Kind.JobCommand}" +
             $"?key={Uri.EscapeDataString(key)}&scheduledTime={Uri.EscapeDataString(time)}",
@@ -78,7 +80,8 @@ internal sealed class JobCommandSender(
     /// Returns an error, or null if the worker accepted the command. Another worker is tried only if this one certainly
     /// did not store the command, so that a job does not run twice.
     /// </summary>
-    private async Task<(string? Error, bool TryNext)> SendAsync(CommandRun command, CandidateId node, string? address)
+    private async Task<(string? Error, bool TryNext)> SendAsync(
+        CommandRun command, CandidateId node, string? address, Action<string> onNote)
     {
         var stopping = lifetime.ApplicationStopping;
         if (NodeClient.CommandUrl(address) is not { } baseUrl)
@@ -89,7 +92,7 @@ internal sealed class JobCommandSender(
         {
             var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{RouteOf(command)}";
             var status = await nodes.SendCommandAsync(
-                baseUrl, command.Election, path, node, settings.Admin.Workers!, stopping);
+                baseUrl, command.Election, path, node, settings.Admin.Workers!, stopping, onNote);
             return status switch
             {
                 HttpStatusCode.Accepted => (null, false),
@@ -99,6 +102,12 @@ internal sealed class JobCommandSender(
                     ("rejected: the run is no longer unfinished, or the job is disabled (409)", false),
                 HttpStatusCode.Conflict when command.Kind == CommandKind.Dismiss =>
                     ("rejected: the run is no longer unfinished, or is still being attempted (409)", false),
+                HttpStatusCode.Conflict when command.Range is not null =>
+                    ("rejected: the range has no such unfinished run, or the job is disabled (409)", false),
+                HttpStatusCode.BadRequest when command.Range is not null =>
+                    ("rejected: a time has no offset, or the range ends before it begins (400)", false),
+                HttpStatusCode.NotFound when command.Range?.Key is not null =>
+                    ("rejected: the job has no such key (404)", true),
                 HttpStatusCode.BadRequest when command.Kind == CommandKind.RunOccurrence =>
                     ("rejected: the time is not a past occurrence of the job's schedule (400)", false),
                 HttpStatusCode.NotFound when command is { PartitionKey: not null, ScheduledTime: not null } =>

@@ -40,7 +40,10 @@ public sealed record JobLine(string Election, JobState State)
     internal bool IsPaused => State.IsPaused && State.Status != LeaderJobStatus.Removed;
 
     /// <summary>The number of unfinished runs, which for a partitioned job is the sum over its partitions.</summary>
-    internal int Unfinished { get; private init; } = State.UnfinishedRuns.Count;
+    internal long Unfinished { get; private init; } = State.UnfinishedCount;
+
+    /// <inheritdoc cref="JobState.OwedCount"/>
+    internal long Owed { get; private init; }
 
     /// <summary>Whether the last read of the partitions has failed, so that the state may be out of date.</summary>
     internal bool IsUnreadable { get; private init; }
@@ -76,6 +79,7 @@ public sealed record JobLine(string Election, JobState State)
             Overdue = standing.Overdue > TimeSpan.Zero ? standing.Overdue : null,
             NeedsAttention = hasFailed || standing.Problems.Count > 0,
             Failure = failure,
+            Owed = job.WithOwedAt(now).OwedCount,
         };
     }
 
@@ -87,6 +91,7 @@ public sealed record JobLine(string Election, JobState State)
             IsPartitioned = true,
             Map = work.Map,
             Unfinished = work.Unfinished,
+            Owed = work.Owed,
             IsUnreadable = work.Error is not null,
             NeedsAttention = work.NeedsAttention || state.Status == LeaderJobStatus.Failed,
             Failure = work.Failures.Select(failed => failed.Details).FirstOrDefault(details => details is not null),

@@ -16,8 +16,12 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
 
     public static JobRuns None { get; } = new([], []);
 
-    /// <summary>The number of earlier times with unfinished runs that are not listed.</summary>
-    public int OmittedTimes { get; private init; }
+    /// <summary>The number of all unfinished runs. Each partition has its own for a time.</summary>
+    public long UnfinishedCount { get; private init; }
+
+    /// <summary>The number of earlier unfinished runs that are not in the rows.</summary>
+    public long OmittedCount => UnfinishedCount -
+        Unfinished.Sum(row => (long)Math.Max(row.PartitionCount, 1) * Math.Max(row.Run.MissedCount, 1));
 
     /// <summary>Why the runs cannot be read, or null.</summary>
     public string? Error { get; init; }
@@ -27,7 +31,10 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
 
     internal static JobRuns Of(JobState job) => new(
         [.. job.UnfinishedRuns.Reverse().Select(run => RunRow.Of(job, run))],
-        [.. job.LastRuns.Reverse().Select(run => RunRow.Of(job, run))]);
+        [.. job.LastRuns.Reverse().Select(run => RunRow.Of(job, run))])
+    {
+        UnfinishedCount = job.UnfinishedCount,
+    };
 
     /// <summary>Groups the unfinished runs of all partitions by their scheduled time.</summary>
     internal static JobRuns Of(List<(PartitionState Partition, JobState? State)> partitions)
@@ -42,7 +49,7 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
         var failures = partitions.Where(each => each.Partition.Status == PartitionStatus.Failed).Take(MaxFailures);
         return new([.. times.Take(MaxTimes).Select(time => Merge([.. time]))], [.. recent.Select(run => Merge([run]))])
         {
-            OmittedTimes = Math.Max(times.Count - MaxTimes, 0),
+            UnfinishedCount = partitions.Sum(each => each.State?.UnfinishedCount ?? 0),
             Failures = [.. failures.Select(each => PartitionFailure.Of(each.Partition, each.State))],
         };
     }
@@ -60,11 +67,14 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
         var first = runs.OrderBy(each => each.Run.Error is null).Take(RunRow.MaxKeys).ToList();
         return RunRow.Of(first[0].State, first[0].Run) with
         {
-            Keys = first.ConvertAll(each => PartitionText.Key(each.Partition, RunRow.MaxKeyLength)),
+            Keys = first.ConvertAll(each => DescribeKey(each.Partition)),
             PartitionCount = runs.Count,
             Outcomes = [.. runs.CountBy(each => each.Run.Outcome)],
         };
     }
+
+    private static string DescribeKey(PartitionState partition) =>
+        PartitionText.Key(partition, RunRow.MaxKeyLength) + (partition.IsRemoved ? " (removed)" : "");
 
     private sealed record PartitionRun(PartitionState Partition, JobState State, PastRun Run);
 }

@@ -49,12 +49,11 @@ internal sealed class JobRunsReader(PageSettings settings, TimeProvider clock, I
     {
         // A service records nothing but its failures, of which the page shows only the first.
         var failed = map.Partitions.Where(partition => partition.Status == PartitionStatus.Failed);
-        var needed = job.IsService ? failed.Take(JobRuns.MaxFailures) : map.Partitions;
-        var keys = needed.Select(partition => partition.Key).ToHashSet();
+        var needed = job.IsService ? [.. failed.Take(JobRuns.MaxFailures)] : map.ListWithRemoved();
         try
         {
             return JobRuns.Of(await reader.ReadAsync(
-                timeout => map.ReadStatesAsync(keys.Contains, timeout), lifetime.ApplicationStopped));
+                timeout => map.ReadAsync(needed, needsHistory: true, timeout), lifetime.ApplicationStopped));
         }
         catch (Exception exception)
         {

@@ -30,7 +30,15 @@ public sealed record RunRow(PastRun Run)
     /// <summary>Whether the start and duration are an attempt's, rather than those of the record of a miss.</summary>
     public bool HasTimes => Attempts > 0 && Run.Outcome != PastRun.Missed;
 
+    /// <summary>Whether the occurrence gets another attempt by itself, although a later one has come due.</summary>
+    public bool IsOwed { get; private init; }
+
     internal ErrorSite? Site { get; private init; }
 
-    internal static RunRow Of(JobState job, PastRun run) => new(run) { Site = job.View.FindSite(run) };
+    internal static RunRow Of(JobState job, PastRun run) => new(run)
+    {
+        Site = job.View.FindSite(run),
+        IsOwed = run.ScheduledTime is { } time && job.View.Record.Backlog is { IsRemoved: false } backlog &&
+            backlog.Owed.Contains(time),
+    };
 }

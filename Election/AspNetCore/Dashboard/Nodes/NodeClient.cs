@@ -134,7 +134,8 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
         string command,
         CandidateId node,
         string token,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        Action<string>? onNote = null)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         cancellation.CancelAfter(_commandTimeout);
@@ -145,7 +146,8 @@ internal sealed class NodeClient(PageSettings settings) : IDisposable
             $"/election/{election}/{command}",
             $"{node.NodeId}#{node.InstanceId}",
             token,
-            cancellation.Token);
+            cancellation.Token,
+            onNote);
     }
 
     public void Dispose() => _http.Dispose();

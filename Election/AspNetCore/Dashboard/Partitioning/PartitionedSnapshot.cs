@@ -26,7 +26,9 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     internal JobState? Sample { get; init; }
 
     /// <inheritdoc cref="UnfinishedCounter.Count"/>
-    internal int Unfinished { get; init; }
+    internal long Unfinished { get; init; }
+
+    internal long Owed { get; init; }
 
     /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
     public bool IsRetired => Map is { Nodes.Count: 0 };

@@ -33,7 +33,8 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
             var map = await _reads.ReadAsync(timeout => _reader.ReadAsync(commands, timeout), stopping);
             var failures = await ReadFailuresAsync(map, stopping);
             var sample = await ReadSampleAsync(map, stopping);
-            if (sample is { HasCronSchedule: true })
+            var hasOccurrences = sample is { HasCronSchedule: true } || map.RemovedKeys.Count > 0;
+            if (hasOccurrences)
                 await _unfinished.ReadNextAsync(map, stopping);
 
             Snapshot = Snapshot with
@@ -43,7 +44,8 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                 Error = null,
                 Failures = failures,
                 Sample = sample,
-                Unfinished = sample is { HasCronSchedule: true } ? _unfinished.Count : 0,
+                Unfinished = hasOccurrences ? _unfinished.Count : 0,
+                Owed = hasOccurrences ? _unfinished.OwedCount : 0,
             };
         }
         catch (Exception exception)

@@ -19,13 +19,20 @@ internal sealed record OperatorCommand(string Verb, string Job, string User)
 
     public const string RunOccurrence = "run-occurrence", Dismiss = "dismiss";
 
+    public const string RetryRange = "unfinished/retry", DismissRange = "unfinished/dismiss";
+
     /// <summary>The key of one partition. Unless <see cref="TakesKey"/>, a job with partitions refuses it.</summary>
     public string? Key { get; init; }
 
     /// <summary>The occurrence, if <see cref="IsForOccurrence"/>.</summary>
     public DateTimeOffset ScheduledTime { get; init; }
 
+    /// <summary>The unfinished runs, if <see cref="IsForRange"/>.</summary>
+    public RunFilter Filter { get; init; } = RunFilter.All;
+
     public bool TakesKey => Verb is RunPartition or RunOccurrence or Dismiss;
+
+    public bool IsForRange => Verb is RetryRange or DismissRange;
 
     public bool IsForOccurrence => Verb is Retry or RunOccurrence or Dismiss;
 }
@@ -36,6 +43,11 @@ internal sealed record DispatchResult(bool HasEffect)
 {
     /// <summary>The stored request of a run.</summary>
     public RunRequest? Request { get; init; }
+
+    public RunSelection Selection { get; init; } = RunSelection.All;
+
+    /// <summary>The number of unfinished runs that a command for a range affects.</summary>
+    public long Count { get; init; }
 
     /// <summary>Why the command was not stored, or null.</summary>
     public Exception? Refusal { get; init; }
@@ -72,7 +84,8 @@ internal static class JobCommandDispatcher
         switch (command.Verb)
         {
             case OperatorCommand.Run:
-                return new(HasEffect: true) { Request = await jobs.RunAsync(command.Job, time: null, limit) };
+                var (request, selection) = await jobs.RunAsync(command.Job, time: null, limit);
+                return new(HasEffect: true) { Request = request, Selection = selection };
             case OperatorCommand.RunPartition:
                 await jobs.RunPartitionAsync(command.Job, command.Key!, limit);
                 return new(HasEffect: true);
@@ -81,8 +94,14 @@ internal static class JobCommandDispatcher
             case OperatorCommand.Retry:
                 return new(await jobs.RetryAsync(command.Job, command.ScheduledTime, limit));
             case OperatorCommand.RunOccurrence:
-                await jobs.BackfillAsync(command.Job, command.ScheduledTime, command.Key, limit);
-                return new(HasEffect: true);
+                var backfilled = await jobs.BackfillAsync(command.Job, command.ScheduledTime, command.Key, limit);
+                return new(HasEffect: true) { Selection = backfilled };
+            case OperatorCommand.RetryRange:
+                var retried = await jobs.RetryRangeAsync(command.Job, command.Filter, limit);
+                return new(HasEffect: retried > 0) { Count = retried };
+            case OperatorCommand.DismissRange:
+                var dismissed = await jobs.DismissRangeAsync(command.Job, command.Filter, limit);
+                return new(HasEffect: dismissed > 0) { Count = dismissed };
             case OperatorCommand.Dismiss:
                 return new(await jobs.DismissAsync(command.Job, command.ScheduledTime, command.Key, limit));
             default:
@@ -117,7 +136,7 @@ internal static class JobCommandDispatcher
         if (command.Verb == OperatorCommand.Retry)
         {
             return $"'{command.Verb}' would apply to all unfinished partitions of '{command.Job}', and cannot be " +
-                "limited to one. Omit the key to retry them all.";
+                $"limited to one. Omit the key to retry them all, or use '{OperatorCommand.RetryRange}'.";
         }
 
         return $"'{command.Verb}' would apply to all partitions of '{command.Job}'. " +

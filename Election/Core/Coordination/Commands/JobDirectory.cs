@@ -19,16 +19,20 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         Workload.Partitions?.Definitions.FirstOrDefault(definition => definition.Name == job);
 
     /// <summary>Lists the current keys. A node without the key source uses the plan's keys.</summary>
-    public async Task<IEnumerable<string>> ListKeysAsync(string job, CancellationToken cancellationToken)
+    public async Task<ListedKeys> ListKeysAsync(string job, CancellationToken cancellationToken)
     {
         var own = FindOwn(job);
         if (own is { Count: > 0 })
-            return PartitionPlan.Unassigned(own.Count).Keys.OfType<string>();
-        if (own is null || StoreCapabilities.Of(context.Store).PlansPartitions)
-            return (await ReadMapAsync(job, cancellationToken)).Partitions.Select(partition => partition.Key);
+            return new(KeysOf(PartitionPlan.Unassigned(own.Count)), Plan: null);
+
+        var usesPlan = own is null || StoreCapabilities.Of(context.Store).PlansPartitions;
+        var plan = usesPlan || own!.TracksListings ? (await ReadMapAsync(job, cancellationToken)).Plan : null;
+        if (usesPlan)
+            return plan is null ? ListedKeys.None : new(KeysOf(plan), plan);
+
         try
         {
-            return await KeySource.ListAsync(own, own.MaxKeys, context, onCalled: null, cancellationToken);
+            return new(await KeySource.ListAsync(own!, own!.MaxKeys, context, onCalled: null, cancellationToken), plan);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -39,45 +43,49 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         }
     }
 
-    /// <summary>Reads what a command affects: the job itself, or each of its partitions with one request.</summary>
+    /// <summary>Lists the current keys that have not ended, and so can still succeed.</summary>
+    public async Task<IEnumerable<string>> ListDueKeysAsync(string job, CancellationToken cancellationToken)
+    {
+        var now = (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
+        var listed = await ListKeysAsync(job, cancellationToken);
+        return listed.Keys.Values.Where(key => key.Includes(now)).Select(key => key.Key);
+    }
+
+    /// <summary>Reads what a command affects: the job itself, or each of its partitions.</summary>
     public async Task<List<ObservedJob>> ObserveAsync(
         JobState job, bool isPartitioned, JobCommands commands, CancellationToken cancellationToken)
     {
-        var commandsFor = commands.For(job.Job);
-        if (!isPartitioned)
-        {
-            var observed = ObservedJob.Of(job, commandsFor(null));
-            // A new leader writes its catalog only after a moment, and an earlier one's may have another version.
-            if (job.View.Listed is null || job.View.Listed.Term != controller.LeaderTerm)
-                observed = observed with { LeaderVersion = Workload.Find(job.Job)?.Schedule?.Version };
+        var observed = await ObserveWithRemovedAsync(job, isPartitioned, commands, cancellationToken);
+        return observed.FindAll(each => !each.IsRemoved);
+    }
 
-            return [observed with { IsAttended = job.LastTerm == controller.LeaderTerm }];
-        }
+    /// <summary>Also reads the removed keys that may have unfinished runs.</summary>
+    public async Task<List<ObservedJob>> ObserveWithRemovedAsync(
+        JobState job, bool isPartitioned, JobCommands commands, CancellationToken cancellationToken)
+    {
+        if (isPartitioned)
+            return await ObservePartitionsAsync(job.Job, commands, cancellationToken);
 
-        var partitions = await ReadPartitionsAsync(job.Job, _ => true, cancellationToken);
+        var observed = ObservedJob.Of(job, commands.For(job.Job)(null));
+        // A new leader writes its catalog only after a moment, and an earlier one's may have another version.
+        if (job.View.Listed is null || job.View.Listed.Term != controller.LeaderTerm)
+            observed = observed with { LeaderVersion = Workload.Find(job.Job)?.Schedule?.Version };
+
+        return [observed with { IsAttended = job.LastTerm == controller.LeaderTerm }];
+    }
+
+    /// <inheritdoc cref="PartitionMap.ReadAllStatesAsync"/>
+    public async Task<List<ObservedJob>> ObservePartitionsAsync(
+        string job, JobCommands commands, CancellationToken cancellationToken)
+    {
+        var commandsFor = commands.For(job);
+        var map = await ReadMapAsync(job, cancellationToken);
+        var partitions = await map.ReadAllStatesAsync(cancellationToken);
         return partitions.ConvertAll(each => ObservedJob.Of(each.State, commandsFor(each.Partition.Key)) with
         {
             IsAttended = each.Partition.Owner is { } owner && owner.NodeId == each.State?.LastNode,
+            IsRemoved = each.Partition.IsRemoved,
         });
-    }
-
-    /// <summary>Returns the keys that have not finished a cron job's latest occurrence, with its time.</summary>
-    public async Task<Dictionary<string, DateTimeOffset>> FindUnfinishedAsync(
-        string job, IEnumerable<string> keys, DateTimeOffset now, CancellationToken cancellationToken)
-    {
-        Dictionary<string, DateTimeOffset> unfinished = [];
-        if (FindOwn(job) is { Work.Schedule: not { IsCron: true } })
-            return unfinished;
-
-        var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
-        var commandsFor = commands.For(job);
-        foreach (var (partition, state) in await ReadPartitionsAsync(job, keys.ToHashSet().Contains, cancellationToken))
-        {
-            if (ObservedJob.Of(state, commandsFor(partition.Key)).FindUnfinishedOccurrence(now) is { } time)
-                unfinished[partition.Key] = time;
-        }
-
-        return unfinished;
     }
 
     /// <summary>Returns the requests whose run has started, or whose key is no longer listed.</summary>
@@ -118,6 +126,9 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         var message = $"Election '{context.Election}' has no job '{job}'; it has: {string.Join(", ", names)}";
         throw new ArgumentException(message, nameof(job)) { Data = { [UnknownJob] = true } };
     }
+
+    private static Dictionary<string, PartitionKey> KeysOf(PartitionPlan plan) => plan.Keys.OfType<string>()
+        .ToDictionary(key => key, key => new PartitionKey(key, plan.ListingOf(key).Begins, plan.ListingOf(key).Ends));
 
     /// <summary>Describes the partitioned services and jobs, as far as commands need it.</summary>
     private async Task<IEnumerable<JobState>> GetPartitionedAsync(CancellationToken cancellationToken)

@@ -4,14 +4,14 @@ using static System.FormattableString;
 
 namespace AspireElection.Jobs;
 
-// The commands that name a cron occurrence and the partitions to which they apply: backfills and dismissals.
+// The commands that name a cron occurrence and the partitions to which they apply: backfills, retries, dismissals.
 internal sealed partial class JobOperator
 {
     /// <summary>Every node reads the keys of the waiting commands with each poll.</summary>
     private const int MaxQueuedKeys = PartitionElections.MaxPartitions * 3;
 
     /// <inheritdoc cref="ILeaderElection.RunOccurrenceAsync"/>
-    public async Task BackfillAsync(
+    public async Task<RunSelection> BackfillAsync(
         string job, DateTimeOffset scheduledTime, string? key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -20,10 +20,21 @@ internal sealed partial class JobOperator
         var observed = await Jobs.ObserveAsync(state, isPartitioned, earlier, cancellationToken);
         ThrowIfNoPastOccurrence(job, scheduledTime, observed);
         ThrowIfDisabled(state);
-        var keys = isPartitioned ? (await Jobs.ListKeysAsync(job, cancellationToken)).ToList() : [];
+        var listed = isPartitioned ? await Jobs.ListKeysAsync(job, cancellationToken) : ListedKeys.None;
+        var keys = listed.Keys.Keys;
         ThrowIfUnknownKey(job, key, keys);
-        if (isPartitioned && keys.Count == 0)
+        if (isPartitioned && listed.Keys.Count == 0)
             throw new InvalidOperationException($"The job '{job}' has no partitions to run. Check its key source.");
+
+        if (key is not null && !listed.Keys[key].Includes(scheduledTime))
+        {
+            throw new ArgumentException(
+                Invariant($"The time {scheduledTime:u} is before the beginning or after the end of the key ") +
+                $"'{UntrustedText.Line(key)}' of the job '{job}'. Correct the key's times, or pass another occurrence.",
+                nameof(scheduledTime));
+        }
+
+        var (selected, selection) = key is null ? listed.Select(scheduledTime) : ([key], RunSelection.All);
 
         // A key that is not planned yet has served nothing.
         var commandsFor = earlier.For(job);
@@ -31,13 +42,14 @@ internal sealed partial class JobOperator
             .Select(each => ObservedJob.Of(state: null, commandsFor(each)));
         var served = earlier.BackfillsOf(job).Requests
             .ExceptBy(observed.Concat(unplanned).SelectMany(each => each.WaitingBackfills).Select(IdOf), IdOf);
-        var scope = isPartitioned ? DescribeKeys(key is null ? keys : [key]) : null;
+        var scope = isPartitioned ? DescribeKeys(selected) : null;
         await EnqueueAsync(
             new("run", commands => commands.BackfillsOf(job), queue => JobCommands.ToBackfillsEntry(job, queue)),
             job,
             new RunRequest(0, scope) { At = scheduledTime.ToUniversalTime() },
             [.. served],
             cancellationToken);
+        return selection;
     }
 
     /// <inheritdoc cref="ILeaderElection.DismissOccurrenceAsync"/>
@@ -47,7 +59,7 @@ internal sealed partial class JobOperator
         using var detached = CallerContext.Leave();
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
         var earlier = await Store.ReadAsync(cancellationToken);
-        var observed = await Jobs.ObserveAsync(state, isPartitioned, earlier, cancellationToken);
+        var observed = await Jobs.ObserveWithRemovedAsync(state, isPartitioned, earlier, cancellationToken);
         ThrowIfUnknownKey(job, key, observed.Select(each => each.Commands.Key));
         var listing = observed.FindAll(each => (key is null || each.Commands.Key == key) && each.Lists(scheduledTime));
         if (listing.Count == 0)
@@ -58,15 +70,8 @@ internal sealed partial class JobOperator
                 Invariant($"The job '{job}' is still attempting the occurrence of {scheduledTime:u}. ") +
                 "Cancel the run first, or wait until it has ended.");
 
-        var served = earlier.DismissalsOf(job).Requests
-            .ExceptBy(observed.SelectMany(each => each.WaitingDismissals).Select(IdOf), IdOf);
-        var scope = isPartitioned ? DescribeKeys(listing.Select(each => each.Commands.Key!)) : null;
-        await EnqueueAsync(
-            new("dismiss", commands => commands.DismissalsOf(job), queue => JobCommands.ToDismissalsEntry(job, queue)),
-            job,
-            new RunRequest(0, scope) { At = scheduledTime.ToUniversalTime() },
-            [.. served],
-            cancellationToken);
+        var request = new RunRequest(0, Keys: null) { At = scheduledTime.ToUniversalTime() };
+        await EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken);
         return true;
     }
 
@@ -115,6 +120,39 @@ internal sealed partial class JobOperator
         return own?.Schedule is { IsCron: true } cron ? [cron] : [];
     }
 
+    private Task EnqueueRetryAsync(
+        string job, RunRequest retry, List<ObservedJob> observed, JobCommands earlier, CancellationToken token)
+    {
+        var now = Now;
+        var served = earlier.RetriesOf(job).Requests.Where(other => !observed.Exists(each => each.Awaits(other, now)));
+        return EnqueueAsync(
+            new("retry", commands => commands.RetriesOf(job), queue => JobCommands.ToRetriesEntry(job, queue)),
+            job,
+            retry,
+            [.. served],
+            token);
+    }
+
+    /// <summary>Stores a dismissal for the partitions that list something of it.</summary>
+    private Task EnqueueDismissalAsync(
+        string job,
+        RunRequest dismissal,
+        List<ObservedJob> listing,
+        List<ObservedJob> observed,
+        JobCommands earlier,
+        CancellationToken cancellationToken)
+    {
+        var served = earlier.DismissalsOf(job).Requests
+            .ExceptBy(observed.SelectMany(each => each.WaitingDismissals).Select(IdOf), IdOf);
+        var keys = listing.Select(each => each.Commands.Key).OfType<string>().ToList();
+        return EnqueueAsync(
+            new("dismiss", commands => commands.DismissalsOf(job), queue => JobCommands.ToDismissalsEntry(job, queue)),
+            job,
+            dismissal with { Keys = keys.Count > 0 ? DescribeKeys(keys) : null },
+            [.. served],
+            cancellationToken);
+    }
+
     /// <summary>Adds a request, which replaces an equal one, and removes those that have been served.</summary>
     private Task EnqueueAsync(
         OccurrenceQueue queue,
@@ -123,7 +161,10 @@ internal sealed partial class JobOperator
         List<RunRequest> served,
         CancellationToken cancellationToken)
     {
-        return WriteAsync(Invariant($"{queue.Verb} {request.At:u} of"), job, Add, cancellationToken);
+        var times = request.Through is { } through
+            ? Invariant($"{request.At!.Value.AddTicks(1):u} through {through:u}")
+            : Invariant($"{request.At:u}");
+        return WriteAsync($"{queue.Verb} {times} of", job, Add, cancellationToken);
 
         List<(string Key, string Value)> Add(Term term, JobCommands commands)
         {
@@ -144,7 +185,8 @@ internal sealed partial class JobOperator
             return [queue.ToEntry(added)];
         }
 
-        bool IsEqual(RunRequest other) => other.At == request.At && other.Keys == request.Keys;
+        bool IsEqual(RunRequest other) =>
+            (other.At, other.Through, other.Keys) == (request.At, request.Through, request.Keys);
     }
 
     private sealed record OccurrenceQueue(

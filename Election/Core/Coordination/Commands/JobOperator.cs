@@ -1,4 +1,5 @@
 using AspireElection.Migrations;
+using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -48,15 +49,16 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
     }
 
     /// <summary>Requests a run for the given <see cref="JobContext.ScheduledTime"/>, or else for now.</summary>
-    /// <returns>The stored request, or null for the migrations.</returns>
-    public async Task<RunRequest?> RunAsync(string job, DateTimeOffset? time, CancellationToken cancellationToken)
+    /// <returns>The stored request, which is null for the migrations, and the keys that it omits.</returns>
+    public async Task<(RunRequest? Request, RunSelection Selection)> RunAsync(
+        string job, DateTimeOffset? time, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         // The store is not read first, because the migrations may have to create its database.
         if (job == MigrationJob.JobName && controller.Prepare().Migrator is { MayMigrate: true } migrator)
         {
             migrator.RunAgain();
-            return null;
+            return (null, RunSelection.All);
         }
 
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
@@ -76,7 +78,9 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
                 $"The service '{job}' of election '{context.Election}' is already running. " +
                 "To restart it, pause and resume it.");
 
-        var scope = isPartitioned ? await SelectPartitionsAsync(job, isService, cancellationToken) : new(0, Keys: null);
+        var (scope, selection) = isPartitioned
+            ? await SelectPartitionsAsync(job, isService, cancellationToken)
+            : (new(0, Keys: null), RunSelection.All);
         // The request keeps its ID if its writes are repeated, because the first of them may have been served.
         RunRequest? request = null;
         await WriteAsync(
@@ -99,7 +103,7 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
                 return [JobCommands.ToEntry(job, request)];
             },
             cancellationToken);
-        return request;
+        return (request, selection);
     }
 
     /// <summary>Requests a run of a leader job, and returns the ID of the stored request.</summary>
@@ -138,9 +142,10 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         if (!isPartitioned || state.Schedule == JobState.ServiceSchedule)
             throw new ArgumentException($"Election '{context.Election}' has no partitioned job '{job}'.", nameof(job));
         ThrowIfDisabled(state);
-        var keys = (await Jobs.ListKeysAsync(job, cancellationToken)).ToList();
-        if (!keys.Contains(key))
-            throw new ArgumentException($"The job '{job}' has no partition '{UntrustedText.Line(key)}'.", nameof(key));
+        var listed = await Jobs.ListKeysAsync(job, cancellationToken);
+        var keys = listed.Keys.Keys;
+        ThrowIfUnknownKey(job, key, keys);
+        ThrowIfNotBegun(job, listed.Keys[key]);
         var earlier = (await Store.ReadAsync(cancellationToken)).KeyRequestsOf(job);
         var served = await Jobs.FindServedAsync(job, earlier, keys, cancellationToken);
         RunRequest? request = null;
@@ -208,27 +213,9 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         if (!observed.Exists(each => each.CanRetry(schedule, scheduledTime, now)))
             return false;
 
-        var served = earlier.RetriesOf(job).Requests
-            .Where(retry => !observed.Exists(each => each.Awaits(retry, now)));
-        RunRequest? request = null;
-        await WriteAsync(FormattableString.Invariant($"retry {scheduledTime:u} of"), job, Add, cancellationToken);
+        var retry = new RunRequest(0, Keys: null) { At = scheduledTime };
+        await EnqueueRetryAsync(job, retry, observed, earlier, cancellationToken);
         return true;
-
-        List<(string Key, string Value)> Add(Term term, JobCommands commands)
-        {
-            var stored = commands.RetriesOf(job);
-            // A write that is repeated may already have been served.
-            if (stored.Requests.Contains(request))
-                return [];
-
-            request = new(NextId(job, term, stored.Id), Keys: null) { At = scheduledTime };
-            List<RunRequest> open = [.. stored.Requests.Except(served).Where(r => r.At != scheduledTime), request];
-            return open.Count <= RequestQueue.MaxCount
-                ? [JobCommands.ToRetriesEntry(job, new(request.Id, open))]
-                : throw new InvalidOperationException(
-                    $"{RequestQueue.MaxCount} retries of the job '{job}' have not ended yet, which is the limit. " +
-                    "Try again later.");
-        }
     }
 
     private bool IsServiceRunning(JobState stored)
@@ -251,19 +238,34 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
     /// Returns a request without an ID for the partitions that are to run. If some have not finished the latest
     /// occurrence, the others are left out, because they would repeat its work under another time.
     /// </summary>
-    private async Task<RunRequest> SelectPartitionsAsync(
+    private async Task<(RunRequest Scope, RunSelection Selection)> SelectPartitionsAsync(
         string job, bool isService, CancellationToken cancellationToken)
     {
         if (isService)
-            return new(0, RunRequest.AllKeys);
+            return (new(0, RunRequest.AllKeys), RunSelection.All);
 
-        var keys = (await Jobs.ListKeysAsync(job, cancellationToken)).ToList();
-        var unfinished = await Jobs.FindUnfinishedAsync(job, keys, Now, cancellationToken);
-        if (unfinished.Count > 0)
-            return new(0, RunRequest.Describe(unfinished.Keys)) { At = unfinished.Values.Max(), IsRepair = true };
+        var now = Now;
+        var listed = await Jobs.ListKeysAsync(job, cancellationToken);
+        var own = Jobs.FindOwn(job);
+        List<ObservedJob> observed = [];
+        if (own is not { Work.Schedule: not { IsCron: true } })
+        {
+            var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
+            observed = await Jobs.ObservePartitionsAsync(job, commands, cancellationToken);
+        }
 
-        var hasFixedCount = Jobs.FindOwn(job) is { Count: > 0 };
-        return new(0, hasFixedCount ? RunRequest.AllKeys : RunRequest.Describe(keys));
+        var schedule = ListCronSchedules(job, observed).FirstOrDefault();
+        var (keys, selection) = listed.Select(schedule?.LatestOccurrence(now));
+        var selected = keys.ToHashSet();
+        var unfinished = observed.Where(each => selected.Contains(each.Commands.Key!))
+            .Select(each => (Key: each.Commands.Key!, Time: each.FindUnfinishedOccurrence(now)))
+            .Where(each => each.Time is not null)
+            .ToList();
+        if (unfinished.Count == 0)
+            return (new(0, own is { Count: > 0 } ? RunRequest.AllKeys : RunRequest.Describe(keys)), selection);
+
+        var repair = new RunRequest(0, RunRequest.Describe(unfinished.Select(each => each.Key))) { IsRepair = true };
+        return (repair with { At = unfinished.Max(each => each.Time) }, selection);
     }
 
     /// <summary>Returns the job's cron schedule, or null if only the store knows of one.</summary>
@@ -282,6 +284,22 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
             $"'{job}' of election '{context.Election}' has no cron schedule, so it has no occurrence to retry. " +
             $"Use {nameof(ILeaderElection.RunJobAsync)} instead.",
             nameof(job));
+    }
+
+    /// <summary>An extra run repeats the key's latest occurrence, so there must be one.</summary>
+    private void ThrowIfNotBegun(string job, PartitionKey key)
+    {
+        if (key.Begins is not { } begins)
+            return;
+
+        var schedule = Jobs.FindOwn(job)?.Work.Schedule;
+        var first = schedule is { IsCron: true } ? schedule.NextAfter(begins.AddTicks(-1)) : begins;
+        if (!(first <= Now) || first >= key.Ends)
+        {
+            throw new InvalidOperationException(
+                $"The key '{UntrustedText.Line(key.Key)}' of the job '{job}' has had no occurrence since it began at " +
+                FormattableString.Invariant($"{begins:u}, so it has nothing to run."));
+        }
     }
 
     private bool IsMigration(string job) =>

@@ -76,7 +76,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             Outcomes = current is { HasUnreadableRecord: true } ? current.Outcomes : stored,
             WriteError = current?.WriteError,
             Expectation = state is null ? null : FindExpectation(job, state, reading!),
-            Unfinished = state?.UnfinishedRuns.Count ?? 0,
+            Unfinished = state?.UnfinishedCount ?? 0,
         };
     }
 
@@ -230,6 +230,9 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         var leadership = lease.Candidate.Leadership;
         var current = lease.Slot.FindWorkOf(leadership);
         var state = lease.Intent == LeaseIntent.Close ? null : (lease.LatestWork as ScheduledJob)?.State;
+        if (lease.RemovedAt is not null)
+            return new() { Key = lease.Key, Unfinished = state?.UnfinishedCount ?? 0 };
+
         return new()
         {
             Key = lease.Key,
@@ -240,7 +243,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             WriteError = (current as ScheduledJob)?.WriteError,
             Expectation = state?.View.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
             LastSuccess = state?.LastSuccess,
-            Unfinished = state?.UnfinishedRuns.Count ?? 0,
+            Unfinished = state?.UnfinishedCount ?? 0,
         };
     }
 

@@ -11,7 +11,7 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
     private const int BatchSize = 16;
 
     private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
-    private readonly PartitionRecords _records = new(node.Store, node.Election, job.Name);
+    private readonly PartitionRecords _records = new(node.Store, node.Election, job.Name, node.Context.Clock);
     private readonly Dictionary<string, ObservedJob> _lastObserved = [];
     private Queue<string>? _pending;
     private string? _keyError;
@@ -82,7 +82,7 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
     private async Task<IEnumerable<string>> ListKeysAsync(CancellationToken cancellationToken)
     {
         if (!IsLedByTest)
-            return await node.Work.Operator.Jobs.ListKeysAsync(job.Name, cancellationToken);
+            return await node.Work.Operator.Jobs.ListDueKeysAsync(job.Name, cancellationToken);
 
         // Only the partitions that a test has assigned ever run.
         var map = await new PartitionReader(node.Store, node.Election, job.Name, Context.Clock)

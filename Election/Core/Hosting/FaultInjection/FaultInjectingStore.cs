@@ -23,6 +23,7 @@ internal sealed class FaultInjectingStore(IElectionStore store, InjectedFaults f
             return inner with
             {
                 ReadValueAsync = ForwardReadValueAsync,
+                ReadValuesAsync = null,
                 WriteSeparatelyAsync = null,
                 RenewBlocking = InjectFaults(inner.RenewBlocking),
             };

@@ -9,7 +9,7 @@ using JobFunction = System.Func<
 using KeyFunction = System.Func<
     System.IServiceProvider,
     System.Threading.CancellationToken,
-    System.Threading.Tasks.Task<System.Collections.Generic.IEnumerable<string>>>;
+    System.Threading.Tasks.Task<System.Collections.Generic.IEnumerable<AspireElection.Partitions.PartitionKey>>>;
 
 namespace AspireElection.Hosting;
 
@@ -18,7 +18,7 @@ namespace AspireElection.Hosting;
 /// If a name or an option is invalid, a dependency is missing, or the store cannot hold the partitions, the host fails
 /// to start with an <see cref="InvalidOperationException"/>.
 /// </remarks>
-public static class PartitionElectionExtensions
+public static partial class PartitionElectionExtensions
 {
     /// <summary>
     /// Adds a hosted service with one instance and scope for each of a fixed number of partitions.
@@ -65,7 +65,7 @@ public static class PartitionElectionExtensions
         Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys,
         Action<PartitionOptions>? configure = null)
         where TService : class, IHostedService =>
-        AddService<TService>(builder, null, keys ?? throw new ArgumentNullException(nameof(keys)), configure);
+        AddService<TService>(builder, null, WithoutTimes(keys), configure);
 
     /// <summary>
     /// Adds a job that runs on its schedule once for each of a fixed number of partitions, on that
@@ -110,7 +110,7 @@ public static class PartitionElectionExtensions
         Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys,
         Action<PartitionOptions>? configure = null)
         where TJob : class, ILeaderJob =>
-        AddJob<TJob>(builder, null, keys ?? throw new ArgumentNullException(nameof(keys)), configure);
+        AddJob<TJob>(builder, null, WithoutTimes(keys), configure);
 
     /// <summary>
     /// Adds a function that runs on a schedule once for each of a fixed number of partitions, on that
@@ -163,7 +163,7 @@ public static class PartitionElectionExtensions
             builder,
             CreateJob(name, schedule, run, retry),
             null,
-            keys ?? throw new ArgumentNullException(nameof(keys)),
+            WithoutTimes(keys),
             configure);
 
     /// <summary>
@@ -230,6 +230,12 @@ public static class PartitionElectionExtensions
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
         where TJob : class, ILeaderJob =>
         Add(builder, static services => ScopedJob.OfClass<TJob>(services, checksFields: false), count, keys, configure);
+
+    private static KeyFunction WithoutTimes(Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return async (services, token) => (await keys(services, token))?.Select(key => new PartitionKey(key))!;
+    }
 
     private static Func<IServiceProvider, ILeaderJob> CreateJob(
         string name, JobSchedule schedule, Func<JobContext, CancellationToken, Task> run, JobRetry? retry)

@@ -11,7 +11,7 @@ namespace AspireElection.Hosting;
 /// <param name="Service">The service, or null for a job.</param>
 internal sealed record PartitionRegistration(
     int? Count,
-    Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>>? ListKeys,
+    Func<IServiceProvider, CancellationToken, Task<IEnumerable<PartitionKey>>>? ListKeys,
     PartitionOptions Options,
     Func<IServiceProvider, ILeaderJob>? CreateJob,
     ServiceRegistration? Service);

@@ -106,7 +106,7 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
             MaxKeys = (int)(_capabilities.MaxPartitions - FixedCount),
         };
 
-        async Task<IEnumerable<string>> ListAsync(CancellationToken cancellationToken)
+        async Task<IEnumerable<PartitionKey>> ListAsync(CancellationToken cancellationToken)
         {
             await using var scope = scopes.CreateAsyncScope();
             // The result may be a query, which has to run before its scope is disposed.

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Timing;
@@ -58,8 +59,8 @@ public sealed class PartitionContext
     /// </summary>
     public ILedger Ledger { get; }
 
-    /// <summary>When the key was last added to the plan. Null if that is unknown, or the first plan had it.</summary>
-    internal DateTimeOffset? ListedSince { get; init; }
+    /// <summary>Returns what the latest plan has about the key. Null without a key source.</summary>
+    internal Func<KeyListing>? FindListing { get; init; }
 
     /// <summary>
     /// Returns whether <see cref="PartitionHash.IndexOf"/> maps a key, such as a customer ID, to this partition. Use

@@ -32,6 +32,6 @@ internal sealed record TermContext(WorkContext Context, Leadership Leadership, P
     public Commands ExchangeCommands(WorkDefinition work, JobControlRecord applied, bool existed = true)
     {
         Context.Commands.Remember(work, applied, isLeader: Partition is null);
-        return Context.Commands.For(work, Partition?.Key, existed) with { ListedSince = Partition?.ListedSince };
+        return Context.Commands.For(work, Partition?.Key, existed) with { Listing = Partition?.FindListing?.Invoke() };
     }
 }

@@ -56,6 +56,11 @@ internal static partial class PartitionLog
         "that name")]
     public static partial void LeaderWorkWaits(ILogger logger, string election, string job);
 
+    [LoggerMessage(264, LogLevel.Warning,
+        "Election '{Election}': {Count} keys of '{Job}' were removed, and the store has no room to track them. Their " +
+        "unfinished runs, if any, are hidden until the keys are listed again")]
+    public static partial void RemovalsUntracked(ILogger logger, string election, string job, int count);
+
     [LoggerMessage(98, LogLevel.Error, "Election '{Election}': updating the partitions of '{Service}' failed")]
     public static partial void TickFailed(ILogger logger, string election, string service, Exception exception);
 }

@@ -7,7 +7,11 @@ namespace AspireElection.Partitions;
 internal static class MapBuilder
 {
     public static PartitionMap Build(
-        PartitionRecords records, PartitionPlan? plan, IReadOnlyList<PartitionMember> members, Commands commands)
+        PartitionRecords records,
+        PartitionPlan? plan,
+        IEnumerable<string> removedKeys,
+        IReadOnlyList<PartitionMember> members,
+        Commands commands)
     {
         PartitionState[] partitions = plan is null ? [] : [.. plan.OrderedSlots.Select(Describe)];
         return new PartitionMap(records.Service, partitions, plan is not { Count: 0 })
@@ -18,6 +22,8 @@ internal static class MapBuilder
             Moves = plan?.Moves ?? [],
             Nodes = members,
             Records = records,
+            Plan = plan,
+            RemovedKeys = [.. removedKeys.Order(StringComparer.Ordinal)],
             HasKeyError = plan?.KeyError is not null,
             Problems = plan is null || commands.Disabling is { IsPaused: true } ? [] : [.. FindProblems(plan, members)],
         };

@@ -9,8 +9,6 @@ namespace AspireElection.Partitions;
 /// </summary>
 public sealed class PartitionMap
 {
-    private const int MaxConcurrentReads = 32;
-
     private readonly bool _hasFixedCount;
     private Dictionary<string, PartitionState>? _byKey;
 
@@ -48,6 +46,11 @@ public sealed class PartitionMap
     internal IReadOnlyList<PartitionMember> Nodes { get; init; } = [];
 
     internal PartitionRecords? Records { get; init; }
+
+    internal PartitionPlan? Plan { get; init; }
+
+    /// <inheritdoc cref="PlanLedger.Removed"/>
+    internal IReadOnlyList<string> RemovedKeys { get; init; } = [];
 
     /// <inheritdoc cref="JobView.Pause"/>
     internal PauseCommand? Pause { get; init; }
@@ -93,17 +96,32 @@ public sealed class PartitionMap
         return Records is null ? null : await Records.ReadAsync(this, partition.Key, cancellationToken);
     }
 
-    /// <summary>Reads the states of the partitions with the selected keys, with one request for each.</summary>
-    internal async Task<List<(PartitionState Partition, JobState? State)>> ReadStatesAsync(
-        Func<string, bool> selects, CancellationToken cancellationToken)
+    /// <summary>Lists the partitions, and then the removed keys that may have unfinished runs.</summary>
+    internal List<PartitionState> ListWithRemoved()
     {
-        List<(PartitionState, JobState?)> partitions = [];
-        foreach (var batch in Partitions.Where(partition => selects(partition.Key)).Chunk(MaxConcurrentReads))
-        {
-            var states = await Task.WhenAll(batch.Select(each => GetJobStateAsync(each, cancellationToken)));
-            partitions.AddRange(batch.Zip(states));
-        }
+        var removed = RemovedKeys.Select(key =>
+            new PartitionState(key, Partitions.Count, PartitionStatus.Unassigned, Owner: null) { IsRemoved = true });
+        return [.. Partitions, .. removed];
+    }
 
-        return partitions;
+    /// <summary>Reads the whole states of the partitions with the selected keys.</summary>
+    internal Task<List<(PartitionState Partition, JobState? State)>> ReadStatesAsync(
+        Func<string, bool> selects, CancellationToken cancellationToken) =>
+        ReadAsync([.. Partitions.Where(partition => selects(partition.Key))], needsHistory: true, cancellationToken);
+
+    /// <summary>Reads the states of <see cref="ListWithRemoved"/>, which may lack their history.</summary>
+    internal Task<List<(PartitionState Partition, JobState? State)>> ReadAllStatesAsync(
+        CancellationToken cancellationToken) => ReadAsync(ListWithRemoved(), needsHistory: false, cancellationToken);
+
+    /// <summary>See <see cref="PartitionRecords.ReadManyAsync"/>.</summary>
+    internal async Task<List<(PartitionState Partition, JobState? State)>> ReadAsync(
+        List<PartitionState> partitions, bool needsHistory, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        var keys = partitions.ConvertAll(partition => partition.Key);
+        var states = Records is null
+            ? new JobState?[keys.Count]
+            : await Records.ReadManyAsync(this, keys, needsHistory, cancellationToken);
+        return [.. partitions.Zip(states)];
     }
 }

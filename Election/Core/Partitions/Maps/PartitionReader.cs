@@ -29,6 +29,7 @@ internal sealed class PartitionReader(IElectionStore store, string election, str
         _roster.Update(await store.ListAsync(PartitionElections.Plan(_prefix), cancellationToken));
         await _ledger.ReadAsync(cancellationToken);
         var known = new Commands { Pause = commands.PauseOf(service), Disabling = commands.DisablingOf(service) };
-        return MapBuilder.Build(new(store, election, service), _ledger.Plan, _roster.Responsive, known);
+        var records = new PartitionRecords(store, election, service, clock);
+        return MapBuilder.Build(records, _ledger.Plan, _ledger.Removed.Keys, _roster.Responsive, known);
     }
 }

@@ -18,4 +18,7 @@ public sealed record PartitionState(string Key, int Index, PartitionStatus Statu
 
     /// <summary>Whether the failure precedes the owner's term, so that it may have happened on another node.</summary>
     internal bool HasFailedEarlier { get; init; }
+
+    /// <summary>Whether it is one of <see cref="PartitionMap.RemovedKeys"/>, instead of a partition.</summary>
+    internal bool IsRemoved { get; init; }
 }

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -21,13 +22,16 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
-    private volatile KeyIndex _index = new([], []);
+    private volatile KeyIndex _index = new(PartitionPlan.Unassigned(0), []);
     private TaskCompletionSource? _keysWanted;
     private int _admitted;
     private int _lost;
     private volatile bool _isStopped;
 
     public Action OnChanged => onChanged;
+
+    /// <summary>The removed keys whose unfinished runs this node keeps, or null. Set it before each plan.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset>? Removed { get; set; }
 
     public int OwnedCount => Math.Min(Volatile.Read(ref _admitted), service.MaxPerNode);
 
@@ -73,11 +77,11 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     {
         lock (_gate)
         {
-            var states = new SlotState[_index.Keys.Count];
+            var states = new SlotState[_index.Plan.Keys.Count];
             Array.Fill(states, SlotState.None);
             foreach (var lease in _leases.Values)
             {
-                if (_index.Positions.TryGetValue(lease.Key, out var position))
+                if (lease.RemovedAt is null && _index.Positions.TryGetValue(lease.Key, out var position))
                     states[position.Slot] = lease.State;
             }
 
@@ -97,8 +101,8 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         {
             if (_isStopped)
                 return false;
-            if (!ReferenceEquals(plan.Keys, _index.Keys))
-                _index = KeyIndex.Of(plan);
+            if (!ReferenceEquals(plan, _index.Plan))
+                AdoptKeys(plan);
             var hasRoom = Volatile.Read(ref _admitted) < service.MaxPerNode;
             var needsRead = false;
             var handovers = _leases.Values.Count(lease => lease.IsHandingOver);
@@ -117,6 +121,8 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
             var acceptsMore = isAvailable && hasRoom;
             if (acceptsMore && roster is not null)
                 OpenLeases(plan);
+            if (isAvailable && roster is not null)
+                OpenRemovedLeases();
             return needsRead;
         }
     }
@@ -183,19 +189,31 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     /// </summary>
     public PartitionContext? TryAdmit(string key, Leadership leadership)
     {
-        var index = _index.Positions;
+        var (plan, index) = _index;
         var hasRoom = Interlocked.Increment(ref _admitted) <= service.MaxPerNode;
         var acceptsPartition = hasRoom && service.IsEnabled && !_isStopped;
         if (acceptsPartition && index.TryGetValue(key, out var position))
         {
+            // The term outlasts the removal of its key by a moment.
+            var last = plan.ListingOf(key) with { HasTimes = false };
             return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store)
             {
-                ListedSince = position.ListedSince,
+                FindListing = service.Definition.Count > 0 ? null : () => _index.FindListing(key) ?? last,
             };
         }
 
         Interlocked.Decrement(ref _admitted);
         return null;
+    }
+
+    /// <summary>Admits a term that runs nothing, and counts toward no limit. Null if the key is back.</summary>
+    public PartitionContext? TryAdmitRemoved(string key, DateTimeOffset removedAt, Leadership leadership)
+    {
+        if (_index.Positions.ContainsKey(key) || !service.IsEnabled || _isStopped)
+            return null;
+
+        var listing = new KeyListing { RemovedAt = removedAt };
+        return new(key, index: 0, count: 1, leadership, service.Context.Store) { FindListing = () => listing };
     }
 
     /// <summary>Returns how many terms have ended without a handover since the last call.</summary>
@@ -207,6 +225,21 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
             Interlocked.Increment(ref _lost);
         Interlocked.Decrement(ref _admitted);
         onChanged();
+    }
+
+    private void AdoptKeys(PartitionPlan plan)
+    {
+        var previous = _index.Plan;
+        _index = KeyIndex.Of(plan);
+        if (_leases.Keys.Any(key => previous.ListingOf(key) != plan.ListingOf(key)))
+            service.Work.Commands.WakeSchedulers();
+    }
+
+    private void OpenRemovedLeases()
+    {
+        var room = MaxStarting - _leases.Values.Count(lease => lease.IsStarting);
+        foreach (var (key, removedAt) in Removed?.Where(key => !_leases.ContainsKey(key.Key)).Take(room) ?? [])
+            _leases[key] = new PartitionLease(service, this, key, removedAt);
     }
 
     /// <summary>A lease causes another tick when it has started, which opens the next ones.</summary>
@@ -221,7 +254,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
             if (plan.Keys[slot] is not { } key || _leases.ContainsKey(key))
                 continue;
 
-            _leases[key] = new PartitionLease(service, this, key);
+            _leases[key] = new PartitionLease(service, this, key, removedAt: null);
             starting++;
         }
     }
@@ -232,6 +265,9 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     /// <summary>Whether this node is to keep the partition, or its place in the queue for it.</summary>
     private bool IsNeeded(PartitionLease lease, PartitionPlan plan, Roster? roster, bool hasRoom)
     {
+        if (lease.RemovedAt is not null)
+            return Removed?.ContainsKey(lease.Key) == true;
+
         // A plan that was re-created while the key source fails does not know the keys.
         if (!_index.Positions.TryGetValue(lease.Key, out var position))
             return plan.KeyError is not null && lease.IsHeld;
@@ -284,20 +320,15 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         return roster.Responsive.HasOnlyWaiter(position.Slot, successor.Id, service.Self);
     }
 
-    private sealed record KeyPosition(int Slot, int Index, DateTimeOffset? ListedSince);
+    private sealed record KeyPosition(int Slot, int Index);
 
-    private sealed record KeyIndex(IReadOnlyList<string?> Keys, Dictionary<string, KeyPosition> Positions)
+    private sealed record KeyIndex(PartitionPlan Plan, Dictionary<string, KeyPosition> Positions)
     {
-        public static KeyIndex Of(PartitionPlan plan)
-        {
-            Dictionary<string, KeyPosition> positions = [];
-            foreach (var (index, slot) in plan.OrderedSlots.Index())
-            {
-                var key = plan.Keys[slot]!;
-                positions[key] = new(slot, index, plan.ListedSince.TryGetValue(key, out var time) ? time : null);
-            }
+        public static KeyIndex Of(PartitionPlan plan) => new(
+            plan,
+            plan.OrderedSlots.Index()
+                .ToDictionary(slot => plan.Keys[slot.Item]!, slot => new KeyPosition(slot.Item, slot.Index)));
 
-            return new(plan.Keys, positions);
-        }
+        public KeyListing? FindListing(string key) => Positions.ContainsKey(key) ? Plan.ListingOf(key) : null;
     }
 }

@@ -44,11 +44,12 @@ internal sealed class PartitionLease
     private volatile Exception? _error;
     private volatile ActiveWork? _superseded;
 
-    public PartitionLease(PartitionService service, LocalPartitions local, string key)
+    public PartitionLease(PartitionService service, LocalPartitions local, string key, DateTimeOffset? removedAt)
     {
         _service = service;
         _local = local;
         Key = key;
+        RemovedAt = removedAt;
         _openedAt = Clock.GetTimestamp();
         Candidate = service.CreateCandidate(key);
         var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
@@ -77,6 +78,12 @@ internal sealed class PartitionLease
     }
 
     public string Key { get; }
+
+    /// <summary>When the key was removed, if this lease only keeps its unfinished runs.</summary>
+    public DateTimeOffset? RemovedAt { get; }
+
+    /// <summary>Whether the record of a removed key shows that nothing is left of it.</summary>
+    public bool IsSettledRemoval => Slot.FindWorkOf(Candidate.Leadership) is ScheduledJob { IsSettledRemoval: true };
 
     public CandidateCore Candidate { get; }
 
@@ -332,7 +339,7 @@ internal sealed class PartitionLease
         // The previous owner may have released the lease because the key was removed.
         await _local.ConfirmKeysAsync(leadership.Stopping);
         var canStartWork = !Slot.IsBusy && leadership.StopReason is null;
-        var partition = canStartWork ? _local.TryAdmit(Key, leadership) : null;
+        var partition = canStartWork ? TryAdmit(leadership) : null;
         if (partition is null)
         {
             _unused = leadership;
@@ -347,14 +354,22 @@ internal sealed class PartitionLease
             _local.OnChanged();
             var context = _service.Context;
             var key = UntrustedText.Line(Key);
-            PartitionLog.Acquired(context.Logger, context.Election, _service.Name, key, leadership.Token);
+            if (RemovedAt is null)
+                PartitionLog.Acquired(context.Logger, context.Election, _service.Name, key, leadership.Token);
             await Runner.RunAsync(partition);
         }
         finally
         {
             // If the work has ended unexpectedly, another node must get the partition.
             _unused = leadership;
-            _local.OnTermEnded(leadership);
+            if (RemovedAt is null)
+                _local.OnTermEnded(leadership);
+            else
+                _local.OnChanged();
         }
     }
+
+    private PartitionContext? TryAdmit(Leadership leadership) => RemovedAt is { } removedAt
+        ? _local.TryAdmitRemoved(Key, removedAt, leadership)
+        : _local.TryAdmit(Key, leadership);
 }

@@ -8,7 +8,10 @@ using AspireElection.Timing;
 namespace AspireElection.Partitions;
 
 /// <summary>The result of one call of the key source: either keys or an error.</summary>
-internal sealed record KeyList(IReadOnlySet<string>? Keys, string? Error);
+internal sealed record KeyList(IReadOnlyDictionary<string, PartitionKey>? Keys, string? Error);
+
+/// <summary>The latest result of the key source, with the time at which its latest call began.</summary>
+internal sealed record KeyCall(KeyList List, DateTimeOffset StartedAt);
 
 /// <summary>Calls the application's key source during one term of the planning election.</summary>
 internal sealed class KeySource(PartitionService service, Action onChanged)
@@ -21,16 +24,19 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     /// <summary>The most entries of a list, counting duplicates.</summary>
     public const int MaxListed = 1_000_000;
 
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
+    /// <summary>The most characters that the plan needs for the beginning or the end of a key.</summary>
+    private const int TimeLength = 14;
 
-    private volatile KeyList? _latest;
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
+
+    private volatile KeyCall? _latest;
     private long _succeededAt = service.Context.Clock.GetTimestamp();
 
     /// <summary>Null until the first call has ended.</summary>
-    public KeyList? Latest => _latest;
+    public KeyCall? Latest => _latest;
 
     /// <summary>Whether all calls have failed for a refresh period plus a lease duration.</summary>
-    public bool KeepsFailing => _latest?.Error is not null &&
+    public bool KeepsFailing => _latest?.List.Error is not null &&
         Context.Clock.GetElapsedTime(Volatile.Read(ref _succeededAt)) >
         service.Times.KeyRefreshPeriod + service.Times.LeaseDuration;
 
@@ -42,7 +48,7 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     /// <param name="context">The context of the main election.</param>
     /// <param name="onCalled">Receives the call, which may outlast this method.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public static async Task<HashSet<string>> ListAsync(
+    public static async Task<Dictionary<string, PartitionKey>> ListAsync(
         PartitionDefinition definition,
         int maxKeys,
         ElectionContext context,
@@ -53,7 +59,7 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         using var isolated = context.Threads.Isolate(cancellationToken);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(isolated.Token, timeout.Token);
         var token = limit.Token;
-        HashSet<string>? keys = null;
+        Dictionary<string, PartitionKey>? keys = null;
         var call = context.Threads.StartLongRunning(async () =>
             keys = Validate(await definition.ListKeys!(token), maxKeys));
         onCalled?.Invoke(call);
@@ -61,7 +67,8 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         {
             await new ValueTask(context.Threads.Track(call))
                 .WithTimeout(Timeout.InfiniteTimeSpan, context.Clock, token);
-            return keys!;
+            var now = (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
+            return definition.TracksListings ? keys! : keys!.Where(key => key.Value.Includes(now)).ToDictionary();
         }
         catch (Exception exception) when (timeout.IsCancellationRequested)
         {
@@ -74,16 +81,17 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         while (!stopping.IsCancellationRequested)
         {
             var call = Task.CompletedTask;
+            var startedAt = service.Work.Clock.GetUtcNow();
             try
             {
                 var keys = await ListAsync(
                     service.Definition, service.KeyLimit, Context, started => call = started, stopping);
                 Volatile.Write(ref _succeededAt, Context.Clock.GetTimestamp());
-                Publish(new KeyList(keys, Error: null), exception: null);
+                Publish(new KeyList(keys, Error: null), startedAt, exception: null);
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
-                Publish(new KeyList(null, UntrustedText.Line(exception.Message)), exception);
+                Publish(new KeyList(null, UntrustedText.Line(exception.Message)), startedAt, exception);
             }
             catch (Exception)
             {
@@ -96,36 +104,41 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         }
     }
 
-    private void Publish(KeyList list, Exception? exception)
+    private void Publish(KeyList list, DateTimeOffset startedAt, Exception? exception)
     {
-        var previous = _latest;
+        var previous = _latest?.List;
         var isUnchanged = list.Keys is { } keys
-            ? previous?.Keys?.SetEquals(keys) == true
+            ? previous?.Keys?.Count == keys.Count && keys.All(previous.Keys.Contains)
             : previous?.Error == list.Error;
+        _latest = new(isUnchanged ? previous! : list, startedAt);
         if (isUnchanged)
             return;
-        _latest = list;
+
         onChanged();
         if (exception is not null && previous?.Error is null)
             PartitionLog.KeySourceFailed(Context.Logger, Context.Election, service.Name, exception);
     }
 
     /// <summary>Stops at the first key past a limit, so that an endless sequence is refused too.</summary>
-    private static HashSet<string> Validate(IEnumerable<string?>? listed, int max)
+    private static Dictionary<string, PartitionKey> Validate(IEnumerable<PartitionKey?>? listed, int max)
     {
-        var keys = new HashSet<string>(StringComparer.Ordinal);
+        Dictionary<string, PartitionKey> keys = [];
         var totalLength = 0;
         var count = 0;
-        foreach (var key in listed ?? throw Refuse($"it returned null instead of a list"))
+        foreach (var entry in listed ?? throw Refuse($"it returned null instead of a list"))
         {
-            if (key is null)
+            if (entry?.Key is not { } key)
                 throw Refuse($"it listed null as a key");
             if (key.Length > MaxKeyLength)
                 throw Refuse($"it listed a key of {key.Length} characters; allowed: at most {MaxKeyLength}");
             if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(key)) != key)
                 throw Refuse($"it listed a key with half of a surrogate pair, which cannot be stored as text");
-            if (keys.Add(key))
-                totalLength += JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length;
+            var stored = entry.Normalize();
+            var timesLength = stored is { Begins: null, Ends: null } ? 0 : 2 * TimeLength;
+            if (keys.TryAdd(key, stored))
+                totalLength += JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length + timesLength;
+            else if (keys[key] != stored)
+                throw Refuse($"it listed the key '{UntrustedText.Line(key)}' twice, with different times");
 
             count++;
             if (keys.Count > max || count > MaxListed)

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -10,13 +11,19 @@ namespace AspireElection.Partitions;
 /// no key source.
 /// </remarks>
 internal sealed class Planner(
-    PartitionService service, Leadership leadership, PlanLedger ledger, Roster roster, KeySource? keys)
+    PartitionService service,
+    Leadership leadership,
+    PlanLedger ledger,
+    Roster roster,
+    LocalPartitions local,
+    KeySource? keys)
 {
+    private readonly KeyPlanner _keyPlanner = new(service, leadership.Term, ledger, local);
     private readonly long _startedAt = service.Context.Clock.GetTimestamp();
     private readonly MoveHistory _history = new(roster);
     private readonly FailureTracker _failures = new(service.Context.Clock, service.Times.LeaseDuration);
     private FailureAdvice _advice = FailureAdvice.None;
-    private (PartitionPlan?, long, KeyList?, int, bool, FailureAdvice?) _plannedFor;
+    private (PartitionPlan?, long, KeyList?, int, bool, FailureAdvice?, int, JobSchedule?) _plannedFor;
     private long? _missingSince;
     private long? _recoveringSince;
     private long? _unsettledSince;
@@ -43,27 +50,34 @@ internal sealed class Planner(
     public async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var settled = FindSettled();
-        var listed = keys?.Latest;
+        var call = keys?.Latest;
+        var listed = call?.List;
+        _keyPlanner.Observe(roster.Responsive);
         var hasRecovered = _recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration;
         var mayContinueRecovery = !hasRecovered;
         _advice = ledger.Plan is { } current ? _failures.Update(current, roster.Responsive) : FailureAdvice.None;
-        var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, mayContinueRecovery, _advice);
+        var inputs = (
+            ledger.Plan, roster.Revision, listed, settled.Count, mayContinueRecovery, _advice,
+            _keyPlanner.AppliedCount, service.Definition.Work.Schedule);
         if (inputs != _plannedFor || !ledger.IsIntact)
         {
             // A trial plan shows whether the ledger is worth reading. Every write must follow a read, because the
             // member list of a store that has just lost its data looks as if all other nodes had left.
             var knowsStoredPlan = ledger.ReadAt >= _startedAt && ledger.IsIntact;
-            if (!knowsStoredPlan || Plan(settled, listed, mayContinueRecovery) is not null)
+            if (!knowsStoredPlan || Plan(settled, call, mayContinueRecovery) is not null)
             {
                 await ledger.ReadAsync(cancellationToken);
                 if (!MayWrite(listed))
                     return;
-                if (Plan(settled, listed, mayContinueRecovery) is { } change)
+                if (Plan(settled, call, mayContinueRecovery) is { } change)
                     await WriteAsync(change.Plan, change.Moves, cancellationToken);
             }
 
             _plannedFor = inputs;
         }
+
+        if (leadership.IsTrusted && ledger.IsIntact)
+            await _keyPlanner.OnPlannedAsync(call, cancellationToken);
 
         if (ledger.Plan?.IsRecovering == true)
             _recoveringSince ??= Clock.GetTimestamp();
@@ -124,12 +138,11 @@ internal sealed class Planner(
 
     /// <summary>Returns null if the stored plan needs no change.</summary>
     private (PartitionPlan Plan, List<PartitionMove> Moves)? Plan(
-        HashSet<CandidateId> settled, KeyList? listed, bool mayContinueRecovery)
+        HashSet<CandidateId> settled, KeyCall? call, bool mayContinueRecovery)
     {
         var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
-        // The first plan does not know since when its keys have been listed.
-        DateTimeOffset? addedAt = ledger.Plan is null ? null : service.Work.Clock.GetUtcNow();
-        var keyed = listed?.Keys is { } current ? stored.WithKeys(current, addedAt) : stored;
+        var listed = call?.List;
+        var keyed = listed?.Keys is { } current ? _keyPlanner.Apply(stored, current, call!.StartedAt) : stored;
         var assignments =
             Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation, _advice);
         var moves = _history.Find(keyed, Clock.GetUtcNow());
@@ -163,6 +176,7 @@ internal sealed class Planner(
             _failures.OnPlanned(previous, plan);
         }
 
+        await _keyPlanner.RecordRemovalsAsync(plan, cancellationToken);
         await ledger.WriteAsync(leadership.Term, plan, cancellationToken);
         _missingSince = null;
         if (wasLost)

@@ -16,7 +16,7 @@ internal sealed class PlanningRole
     private volatile bool _isDue;
     private long _yieldsUntil = long.MinValue;
 
-    public PlanningRole(PartitionService service, PlanLedger ledger, Roster roster, Action wake)
+    public PlanningRole(PartitionService service, PlanLedger ledger, Roster roster, LocalPartitions local, Action wake)
     {
         _service = service;
         _wake = wake;
@@ -26,7 +26,7 @@ internal sealed class PlanningRole
         _candidate.Loop.AddWork(leadership =>
         {
             var keys = service.Definition.ListKeys is null ? null : new KeySource(service, MakeDue);
-            _planner = new Planner(service, leadership, ledger, roster, keys);
+            _planner = new Planner(service, leadership, ledger, roster, local, keys);
             MakeDue();
             return keys?.RunAsync(leadership.Stopping) ?? Task.CompletedTask;
         });

@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Globalization;
+using AspireElection.Jobs;
 using AspireElection.Stores;
 
 namespace AspireElection.Partitions;
@@ -31,9 +32,20 @@ internal sealed record PartitionPlan(
     /// <summary>Why the last call of the key source failed, or null.</summary>
     public string? KeyError { get; init; }
 
-    /// <summary>When each key was added that the first plan did not have.</summary>
-    public IReadOnlyDictionary<string, DateTimeOffset> ListedSince { get; init; } =
-        ReadOnlyDictionary<string, DateTimeOffset>.Empty;
+    /// <summary>The times of each key that has any.</summary>
+    public IReadOnlyDictionary<string, KeyListing> Listings { get; init; } =
+        ReadOnlyDictionary<string, KeyListing>.Empty;
+
+    /// <summary>
+    /// When a listing had these keys. Null unless this release has planned a cron job with a key source.
+    /// </summary>
+    public DateTimeOffset? ListedAt { get; init; }
+
+    /// <summary>When such a job was first planned, or null if that is unknown.</summary>
+    public DateTimeOffset? CreatedAt { get; init; }
+
+    /// <inheritdoc cref="KeyListing.OwedSince"/>
+    public DateTimeOffset? OwedSince { get; init; }
 
     public IReadOnlyList<PartitionMove> Moves { get; init; } = [];
 
@@ -49,10 +61,14 @@ internal sealed record PartitionPlan(
         [.. Enumerable.Range(0, count).Select(index => index.ToString(CultureInfo.InvariantCulture))],
         new Assignment[count]);
 
+    public KeyListing ListingOf(string key) => Listings.GetValueOrDefault(key, KeyListing.None) with
+    {
+        HasTimes = ListedAt is not null,
+        OwedSince = OwedSince,
+    };
+
     /// <summary>Adds and removes keys. Returns this instance if they are the same.</summary>
-    /// <param name="keys">The keys that are listed.</param>
-    /// <param name="now">The time to record for the added keys, or null to record none.</param>
-    public PartitionPlan WithKeys(IReadOnlySet<string> keys, DateTimeOffset? now = null)
+    public PartitionPlan WithKeys(IReadOnlySet<string> keys)
     {
         if (keys.SetEquals(Keys.OfType<string>()))
             return this;
@@ -63,21 +79,18 @@ internal sealed record PartitionPlan(
             .Where(slot => slot >= Keys.Count || slots[slot].Key is null)
             .OrderBy(slot => slot < Keys.Count && Keys[slot] is not null)
             .ToList();
-        var listedSince = ListedSince.Where(entry => keys.Contains(entry.Key)).ToDictionary();
         foreach (var (key, slot) in keys.Except(Keys.OfType<string>()).Order(StringComparer.Ordinal).Zip(free))
         {
             if (slot == slots.Count)
                 slots.Add(default);
             slots[slot] = (key, default);
-            if (now is { } time)
-                listedSince[key] = time;
         }
 
         return this with
         {
             Keys = [.. slots.Select(slot => slot.Key)],
             Assignments = [.. slots.Select(slot => slot.Assignment)],
-            ListedSince = listedSince,
+            Listings = Listings.Where(entry => keys.Contains(entry.Key)).ToDictionary(),
         };
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using AspireElection.Jobs;
 using AspireElection.Stores;
 
 namespace AspireElection.Partitions;
@@ -32,7 +33,13 @@ internal static class PlanFormat
             plan.IsRecovering,
             plan.KeyError)
         {
-            ListedSince = plan.ListedSince.Count == 0 ? null : [.. plan.Keys.Select(key => ToStoredTime(plan, key))],
+            ListedSince = WriteTimes(plan, listing => listing.ListedSince),
+            AbsentAt = WriteTimes(plan, listing => listing.AbsentAt),
+            Begins = WriteTimes(plan, listing => listing.Begins),
+            Ends = WriteTimes(plan, listing => listing.Ends),
+            ListedAt = plan.ListedAt,
+            CreatedAt = plan.CreatedAt,
+            OwedSince = plan.OwedSince,
         };
         return JsonSerializer.Serialize(stored, PlanJson.Default.StoredPlan);
 
@@ -68,7 +75,10 @@ internal static class PlanFormat
         {
             IsRecovering = stored.IsRecovering,
             KeyError = UntrustedText.Line(stored.KeyError),
-            ListedSince = ReadListedSince(stored),
+            Listings = ReadListings(stored),
+            ListedAt = JobState.NullIfImplausible(stored.ListedAt),
+            CreatedAt = stored.CreatedAt,
+            OwedSince = JobState.NullIfImplausible(stored.OwedSince),
             Moves =
             [
                 .. stored.Moves.Where(m => NodeAt(m.From) is not null && NodeAt(m.To) is not null)
@@ -80,20 +90,39 @@ internal static class PlanFormat
         CandidateId? NodeAt(int index) => index >= 0 && index < nodes.Length ? nodes[index] : null;
     }
 
-    private static long ToStoredTime(PartitionPlan plan, string? key) =>
-        key is not null && plan.ListedSince.TryGetValue(key, out var time) ? time.ToUnixTimeMilliseconds() : 0;
-
-    private static Dictionary<string, DateTimeOffset> ReadListedSince(StoredPlan plan)
+    private static long[]? WriteTimes(PartitionPlan plan, Func<KeyListing, DateTimeOffset?> select)
     {
-        var latest = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
-        Dictionary<string, DateTimeOffset> times = [];
-        foreach (var (key, time) in plan.Keys.Zip(plan.ListedSince ?? []))
+        if (plan.Listings.Values.All(listing => select(listing) is null))
+            return null;
+
+        var listings = plan.Keys.Select(key => key is null ? null : plan.Listings.GetValueOrDefault(key));
+        return [.. listings.Select(listing => select(listing ?? KeyListing.None)?.ToUnixTimeMilliseconds() ?? 0)];
+    }
+
+    private static Dictionary<string, KeyListing> ReadListings(StoredPlan plan)
+    {
+        Dictionary<string, KeyListing> listings = [];
+        foreach (var (slot, key) in plan.Keys.Index())
         {
-            if (key is not null && time > 0 && time <= latest)
-                times[key] = DateTimeOffset.FromUnixTimeMilliseconds(time);
+            var listing = new KeyListing
+            {
+                ListedSince = ReadTime(plan.ListedSince, slot),
+                AbsentAt = ReadTime(plan.AbsentAt, slot),
+                Begins = ReadTime(plan.Begins, slot),
+                Ends = ReadTime(plan.Ends, slot),
+            };
+            if (key is not null && listing != KeyListing.None)
+                listings[key] = listing;
         }
 
-        return times;
+        return listings;
+    }
+
+    private static DateTimeOffset? ReadTime(long[]? times, int slot)
+    {
+        var time = times?.ElementAtOrDefault(slot) ?? 0;
+        var isValid = time > 0 && time <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+        return isValid ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
     }
 
     private static bool IsValid(StoredPlan plan) =>
@@ -125,13 +154,32 @@ internal sealed record StoredPlan(
     bool IsRecovering,
     string? KeyError)
 {
-    /// <summary>For each slot, its key's <see cref="PartitionPlan.ListedSince"/> in Unix milliseconds, or 0.</summary>
+    /// <summary>For each slot, its key's <see cref="KeyListing.ListedSince"/> in Unix milliseconds, or 0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long[]? ListedSince { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? AbsentAt { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? Begins { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? Ends { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ListedAt { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? CreatedAt { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? OwedSince { get; init; }
 }
 
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(StoredFormat))]
 [JsonSerializable(typeof(StoredPlan))]
+[JsonSerializable(typeof(Dictionary<string, DateTimeOffset>))]
 internal sealed partial class PlanJson : JsonSerializerContext;

@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Text.Json;
+using AspireElection.Jobs;
+using AspireElection.Stores;
 
 namespace AspireElection.Partitions;
 
@@ -14,13 +17,27 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
 {
     private const string PlanKey = "plan";
     private const string OriginKey = "origin";
+    private const string ListedKey = "listed";
+    private const string RemovedKey = "removed";
 
     private string? _json;
     private string? _origin;
+    private string? _removedJson;
+    private DateTimeOffset? _listedAt;
     private bool _isValid;
 
     /// <summary>The last valid plan. It is kept when the store loses it.</summary>
     public PartitionPlan? Plan { get; private set; }
+
+    /// <summary>
+    /// When a listing had the plan's keys, or null if that is unknown. No occurrence has passed between that time and
+    /// the last such listing.
+    /// </summary>
+    public DateTimeOffset? ListedAt => _listedAt > Plan?.ListedAt ? _listedAt : Plan?.ListedAt;
+
+    /// <summary>The removed keys that may have unfinished runs, with the time of their removal.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset> Removed { get; private set; } =
+        new Dictionary<string, DateTimeOffset>();
 
     /// <summary>Whether the last read found a valid plan and its origin.</summary>
     public bool IsIntact => _isValid && _origin is not null;
@@ -49,7 +66,30 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
             HasNewerFormat = plan is null && json is not null && PlanFormat.IsNewer(json);
         }
 
+        var removed = entries.GetValueOrDefault(RemovedKey);
+        if (removed != _removedJson || json != _json)
+            SetRemoved(removed);
+
+        var listed = entries.GetValueOrDefault(ListedKey);
+        var hasTime = DateTimeOffset.TryParse(listed, CultureInfo.InvariantCulture, out var listedAt);
+        _listedAt = hasTime ? JobState.NullIfImplausible(listedAt) : null;
         (_json, _origin, ReadAt) = (json, origin, sentAt);
+    }
+
+    /// <summary>Stores a later <see cref="ListedAt"/>. That is cheaper than a plan, which every node reads.</summary>
+    public async Task WriteListedAtAsync(Term term, DateTimeOffset time, CancellationToken cancellationToken)
+    {
+        await ledger.WriteAsync(term, ListedKey, time.ToString("O"), cancellationToken);
+        _listedAt = time;
+    }
+
+    /// <summary>These keys are stored apart from the plan, from which an earlier release would drop them.</summary>
+    public async Task WriteRemovedAsync(
+        Term term, Dictionary<string, DateTimeOffset> removed, CancellationToken cancellationToken)
+    {
+        var json = JsonSerializer.Serialize(removed, PlanJson.Default.DictionaryStringDateTimeOffset);
+        await ledger.WriteAsync(term, RemovedKey, json, cancellationToken);
+        SetRemoved(json);
     }
 
     /// <summary>Writes the plan under a new version, and reads it back.</summary>
@@ -69,5 +109,14 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
         }
 
         await ReadAsync(cancellationToken);
+    }
+
+    /// <summary>A key that the plan has was listed again, or the plan without it was never written.</summary>
+    private void SetRemoved(string? json)
+    {
+        _removedJson = json;
+        var stored = json is null ? null : UntrustedJson.Parse(json, PlanJson.Default.DictionaryStringDateTimeOffset);
+        var valid = stored?.Where(entry => JobState.NullIfImplausible(entry.Value) is not null) ?? [];
+        Removed = valid.ExceptBy(Plan?.Keys ?? [], entry => entry.Key).ToDictionary();
     }
 }

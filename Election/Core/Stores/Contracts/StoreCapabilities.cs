@@ -59,6 +59,16 @@ internal sealed record StoreCapabilities
     /// </summary>
     public Func<string, string, CancellationToken, ValueTask<string?>>? ReadValueAsync { get; init; }
 
+    /// <summary>
+    /// Reads the same keys from the ledgers of several elections, and returns the entries of each. It is for display,
+    /// and fences nothing. Null unless that is cheaper than a request for each.
+    /// </summary>
+    public Func<string[], string[], CancellationToken, Task<Dictionary<string, string>[]>>? ReadValuesAsync
+    {
+        get;
+        init;
+    }
+
     /// <summary>Null if every renewal needs the thread pool.</summary>
     public BlockingRenewal? RenewBlocking { get; init; }
 

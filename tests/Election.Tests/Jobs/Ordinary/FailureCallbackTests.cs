@@ -49,7 +49,7 @@ public sealed class FailureCallbackTests
 
             await job.UntilAsync(2, 120);
 
-            var run = Assert.Single(_failed);
+            var run = Assert.Single(_failed, run => run.MissedCount == 0);
             Assert.Equal(("b", job[0], afterDowntime), (run.Key, run.ScheduledTime, run.Exception is null));
             Assert.StartsWith("No route.", run.Error, StringComparison.Ordinal);
         });
@@ -115,7 +115,11 @@ public sealed class FailureCallbackTests
             var node = (await cluster.StartAsync(Reporting(job.Add))).Node;
             await job.UntilAsync(1, 60);
 
-            await (isBackfill ? node.RunOccurrenceAsync(Nights.Name, job[0]) : node.RetryJobAsync(Nights.Name, job[0]));
+            if (isBackfill)
+                await node.RunOccurrenceAsync(Nights.Name, job[0]);
+            else
+                await node.RetryJobAsync(Nights.Name, job[0]);
+
             await cluster.RollAsync(Reporting(job.Add));
             await cluster.DelayAsync(60);
 

@@ -9,7 +9,7 @@ namespace AspireElection.Tests.Jobs.Ordinary;
 public sealed class LedgerSpaceTests
 {
     [Fact]
-    public void A_full_ledger_loses_the_unfinished_runs_of_one_job_instead_of_the_state_of_another() =>
+    public void A_full_ledger_loses_the_details_of_unfinished_runs_instead_of_the_state_of_another_job() =>
         Deployment.Run(async cluster =>
         {
             var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
@@ -33,7 +33,8 @@ public sealed class LedgerSpaceTests
 
             var export = (await replica.StateAsync("export"))!;
             Assert.Equal((1, "done"), (export.Runs, export.LastRuns[0].Outcome));
-            Assert.Equal("5 failed", await job.UnfinishedAsync());
+            Assert.Equal(6, (await job.StateAsync()).UnfinishedRuns.Count);
+            Assert.DoesNotContain("No route", ledger["jobs/bill/unfinished"], StringComparison.Ordinal);
         });
 
     [Fact]

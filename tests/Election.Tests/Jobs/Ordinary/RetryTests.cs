@@ -65,7 +65,7 @@ public sealed class RetryTests
             await admin.RetryJobAsync(Nights.Name, run.ScheduledTime!.Value);
         await cluster.DelayAsync(300);
 
-        Assert.Equal((21, ""), (job.Bills.Count, await job.UnfinishedAsync()));
+        Assert.Equal((21, "0 missed"), (job.Bills.Count, await job.UnfinishedAsync()));
         await cluster.Replicas[0].WaitForAsync(Nights.Name);
     });
 

@@ -73,7 +73,8 @@ public sealed class ScheduleEdgeTests
 
         await replica.Node.ResumeJobAsync(Nights.Name);
         await cluster.DelayAsync(5);
-        Assert.StartsWith("0 failed, 7 missed, 8 missed", await job.UnfinishedAsync(), StringComparison.Ordinal);
+        var outcomes = await replica.Node.GetUnfinishedRunsAsync(Nights.Name).Select(run => run.Outcome).ToListAsync();
+        Assert.Equal(["failed", .. Enumerable.Repeat("missed", 25)], outcomes);
         await replica.Node.RunJobAsync(Nights.Name);
         await cluster.DelayAsync(5);
 
@@ -115,6 +116,6 @@ public sealed class ScheduleEdgeTests
 
         plan = JobRules.OnScheduleChanged(plan, JobSchedule.Cron(after), [], new(now, default));
 
-        Assert.Equal(expected, plan.Unfinished.Select(run => $"{run.Time:u}"[5..16]).SingleOrDefault());
+        Assert.Equal(expected, plan.Backlog.ListLatest(2).Select(run => $"{run.Time:u}"[5..16]).SingleOrDefault());
     }
 }

@@ -47,7 +47,7 @@ internal static class PartitionMutants
                 new Edit(
                     "Core/Partitions/Planning/KeySource.cs",
                     "new KeyList(null,",
-                    "new KeyList(new HashSet<string>(),"),
+                    "new KeyList(new Dictionary<string, PartitionKey>(),"),
                 new Edit(LocalPartitions, "return plan.KeyError is not null && lease.IsHeld;", "return false;"))),
         InReportedFailureTests(
             "While_scaling_the_old_owner_drains_before_the_new_one_starts",

@@ -20,12 +20,14 @@ internal sealed class ClosedRunReporter(JobDefinition job, TermContext term)
 
         var unserved = closed.Where(run => run.Run.State is RunState.Missed or RunState.Overtaken).ToList();
         if (unserved.Count > 0)
-            term.Context.Main.Telemetry.JobMissed(job.Name, unserved.Sum(run => run.Count));
+            term.Context.Main.Telemetry.JobMissed(job.Name, CountOf(unserved));
 
         var recorded = unserved.FindAll(run => run.Run.State == RunState.Missed && !run.WasPaused);
         if (recorded.Count > 0 && job.TryReserveMissWarning())
-            WarnAboutMisses(recorded[^1].Run.Time, recorded.Sum(run => run.Count), now);
+            WarnAboutMisses(recorded[^1].Run.Time, CountOf(recorded), now);
     }
+
+    private static int CountOf(List<ClosedRun> closed) => int.CreateSaturating(closed.Sum(run => run.Count));
 
     private void WarnAboutMisses(DateTimeOffset latest, int count, DateTimeOffset now)
     {

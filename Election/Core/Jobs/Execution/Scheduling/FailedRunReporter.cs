@@ -1,6 +1,8 @@
+using static System.FormattableString;
+
 namespace AspireElection.Jobs;
 
-/// <summary>Finds the runs of one job that have failed for good during a term, and queues them.</summary>
+/// <summary>Finds the runs of one job that have failed or were missed during a term, and queues them.</summary>
 internal sealed class FailedRunReporter(JobDefinition job, TermContext term, JobJournal journal, FailureQueue queue)
 {
     private const string InterruptionError =
@@ -24,7 +26,7 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
         {
             var run = each.Run;
             _attempts.Remove(run.Time, out var attempt);
-            if (!IsFinal(run, plan))
+            if (each.WasReported || !IsFinal(run, plan))
                 continue;
 
             var error = attempt.Text ?? FindRecordedError(run);
@@ -33,9 +35,13 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
             if (isOnlyReplaced)
                 continue;
 
-            var time = TimeZoneInfo.ConvertTime(run.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
+            var time = ToLocal(run.Time);
             _unsaved.Add(new(job.Name, term.Partition?.Key, time, error ?? InterruptionError, attempt.Exception));
         }
+
+        AddMisses([.. closed.Where(each => IsListedMiss(each, plan))]);
+        if (plan.IsRemoved && journal.Plan.Backlog is not { IsRemoved: true } && plan.RemainingCount > 0)
+            AddRemoval(plan);
     }
 
     /// <summary>
@@ -50,6 +56,11 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
         _unsaved.Clear();
     }
 
+    /// <summary>A request or a backfill that was refused is closed as missed too, but is not listed.</summary>
+    private static bool IsListedMiss(ClosedRun closed, JobPlan plan) =>
+        closed is { WasPaused: false, Run: { State: RunState.Missed, Cause: RunCause.Schedule, Attempts: 0 } } &&
+        plan.Backlog.Listed.Contains(closed.Run.Time);
+
     private static bool IsFinal(JobRun run, JobPlan plan)
     {
         if (run.State == RunState.Failed)
@@ -60,6 +71,42 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
         var isRetryQueued = RunIds.ParseRetry(run.Id) > served;
         return isCutShort && !isRetryQueued && !run.ReopensInNextTerm;
     }
+
+    private void AddMisses(List<ClosedRun> misses)
+    {
+        if (misses.Count == 0)
+            return;
+
+        var (first, last) = (misses.Min(each => each.First), misses.Max(each => each.Run.Time));
+        var reports = term.Partition is null ? null : term.Context.Commands.MissReportsOf(job);
+        if (reports?.TryAdd(first, last) == false)
+            return;
+
+        var count = misses.Sum(each => each.Count);
+        var missed = count == 1
+            ? Invariant($"the occurrence of {last:u}")
+            : Invariant($"{count} occurrences from {first:u} through {last:u}");
+        var error = $"{(reports is null ? "The job has" : "One or more partitions have")} missed {missed}. " +
+            "Retry or dismiss its unfinished runs.";
+        _unsaved.Add(new(job.Name, Key: null, ToLocal(last), error, Exception: null)
+        {
+            MissedCount = count,
+            ClaimAsync = reports is null ? null : stopping => reports.TryClaimAsync(first, last, stopping),
+        });
+    }
+
+    private void AddRemoval(JobPlan plan)
+    {
+        var count = plan.RemainingCount;
+        var error = Invariant($"The key source has removed this key, which has unfinished runs: {count}. ") +
+            "List the key again to run them, or dismiss them.";
+        var open = plan.Current is { IsOpen: true, Cause: RunCause.Schedule } run ? run.Time : default;
+        var last = plan.Backlog.Unfinished.Ranges.Select(range => range.Last).Append(open).Max();
+        _unsaved.Add(new(job.Name, term.Partition!.Key, ToLocal(last), error, Exception: null) { MissedCount = count });
+    }
+
+    private DateTimeOffset ToLocal(DateTimeOffset time) =>
+        TimeZoneInfo.ConvertTime(time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
 
     /// <summary>An interrupted attempt has no error, but its entry keeps that of the run's first attempt.</summary>
     private string? FindRecordedError(JobRun run)

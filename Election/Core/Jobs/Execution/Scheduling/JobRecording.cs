@@ -11,10 +11,16 @@ internal static class JobRecording
     {
         var entries = closed.Where(run => run.NeedsEntry).Select(run => Describe(draft, run, now));
         var record = entries.Aggregate(draft.Record, (earlier, entry) => earlier.WithUnstartedRun(entry));
-        if (!ReferenceEquals(plan.UnfinishedRuns, draft.Plan.UnfinishedRuns))
+        var backlog = plan.Backlog ?? Backlog.None;
+        if (backlog != (record.Copy?.Backlog ?? Backlog.None) || backlog != record.Backlog)
         {
-            var list = record.Unfinished.With(plan.UnfinishedRuns, record.Runs, draft.Describe(now));
-            record = record with { Unfinished = list };
+            var latest = backlog.ListLatest(UnfinishedRun.Kept);
+            record = record with
+            {
+                Backlog = backlog,
+                Unfinished = record.Unfinished.With(latest, record.Runs, draft.Describe(now)),
+                Copy = new(draft.Term, backlog, latest.Count),
+            };
         }
 
         var state = draft.State;
@@ -29,13 +35,13 @@ internal static class JobRecording
     }
 
     /// <summary>
-    /// Records the start of an attempt. A retry of an earlier occurrence leaves the job's state alone, because that
+    /// Records the start of an attempt. A run of an earlier occurrence leaves the job's state alone, because that
     /// describes the current run, on which the schedule and the health depend.
     /// </summary>
     public static RecordDraft WithStart(
         this RecordDraft draft, JobRun run, RunReason reason, DateTimeOffset now, DateTimeOffset? requestedAt = null)
     {
-        if (run.Cause != RunCause.Retry)
+        if (!run.IsApart)
         {
             // A later attempt still serves the request that has started its run.
             requestedAt ??= run.Attempts > 1 ? draft.State.RequestedAt : null;
@@ -44,7 +50,11 @@ internal static class JobRecording
         }
 
         var attempt = WithTime(draft.Describe(now), run) with { Outcome = PastRun.Interrupted };
-        var running = new RunningRetry(RunIds.ParseRetry(run.Id), attempt) { IsBackfill = RunIds.IsBackfill(run.Id) };
+        var running = new RunningRetry(RunIds.ParseRetry(run.Id), attempt)
+        {
+            IsBackfill = RunIds.IsBackfill(run.Id),
+            IsOwed = run.Cause == RunCause.Owed,
+        };
         return draft with { RunningRetry = running };
     }
 
@@ -52,10 +62,10 @@ internal static class JobRecording
     {
         var started = draft.RunningRetry?.Attempt.Started ?? draft.State.LastRun!.Value;
         var attempt = WithTime(draft.Describe(started, result, result.JobOutcomeName), run);
-        if (run.Cause != RunCause.Retry)
+        if (!run.IsApart)
             attempt = attempt with { RequestedAt = draft.State.RequestedAt };
 
-        var state = run.Cause == RunCause.Retry ? draft.State : GetStateAfter(draft, result, attempt);
+        var state = run.IsApart ? draft.State : GetStateAfter(draft, result, attempt);
         var record = result.Outcome == RunOutcome.Skipped ? draft.Record : draft.Record.WithAttempt(attempt);
         return draft with
         {
@@ -85,9 +95,9 @@ internal static class JobRecording
             Version = closed.Run.Version,
             DurationMs = 0,
             Error = closed.Run.State == RunState.GivenUp ? GivenUpReason : null,
-            MissedCount = closed.Run.State == RunState.Missed ? closed.Count : 0,
+            MissedCount = closed.Run.State == RunState.Missed ? int.CreateSaturating(closed.Count) : 0,
         };
 
     private static PastRun WithTime(PastRun entry, JobRun run) =>
-        entry with { ScheduledTime = run.Time, Attempts = run.Attempts, IsRetry = run.Cause == RunCause.Retry };
+        entry with { ScheduledTime = run.Time, Attempts = run.Attempts, IsRetry = run.IsApart };
 }

@@ -90,6 +90,10 @@ internal sealed class ScheduledJob : ActiveWork
     public bool IsVersionCanceled => Plan is { Schedule.Version: { } version, HasWork: false } plan && !IsRunning &&
         CanceledVersion.Contains(plan.CanceledVersions, version);
 
+    /// <summary>Whether the partition's key was removed, and the store shows nothing unfinished for it.</summary>
+    public bool IsSettledRemoval =>
+        _hasBegun && _journal.IsWritten && _acknowledged is { IsRemoved: true, RemainingCount: 0 };
+
     /// <summary>When to save again, or to read the schedule, which all partitions of a node share.</summary>
     public long PollAt => Math.Min(_saveAgainAt, Term.Partition is null ? _job.PollAt : long.MaxValue);
 
@@ -124,7 +128,7 @@ internal sealed class ScheduledJob : ActiveWork
 
         Plan = JobRules.Update(Plan, commands, now);
         var schedule = _job.Schedule;
-        if (schedule != Plan.Schedule)
+        if (schedule.Within(Plan.Schedule) != Plan.Schedule && !Plan.IsRemoved)
             Plan = JobRules.Update(JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now), commands, now);
 
         if (Plan.Failures == FailureState.None)
@@ -186,7 +190,7 @@ internal sealed class ScheduledJob : ActiveWork
         Plan = JobRules.Start(Plan, reason, now);
         var run = Plan.Running!;
         UpdateJournal();
-        InterruptedRun = _job.Policy.Allows(retries: 1) && run.Cause != RunCause.Retry ? run : null;
+        InterruptedRun = _job.Policy.Allows(retries: 1) && !run.IsApart ? run : null;
         var report = await _journal.RecordStartAsync(run, reason, now.Wall, requestedAt);
         OnRecorded();
         var result = await AttemptAsync(run, reason, report);
@@ -254,7 +258,7 @@ internal sealed class ScheduledJob : ActiveWork
         if (result.Outcome != RunOutcome.Stopped && Term.Leadership.IsTrusted)
             InterruptedRun = null;
 
-        if (run.Cause != RunCause.Retry)
+        if (!run.IsApart)
             ReportResult(result);
 
         // Only this term knows which occurrences have passed behind the attempt, and it may end with this save.

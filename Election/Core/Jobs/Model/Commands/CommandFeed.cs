@@ -63,6 +63,12 @@ internal sealed class CommandFeed(
             return _known[name].WasEverPartitioned;
     }
 
+    public MissReports MissReportsOf(WorkDefinition definition)
+    {
+        lock (_gate)
+            return _known[definition.Name].MissReports ??= new(store, definition.Name);
+    }
+
     /// <summary>Sets <see cref="Commands.OtherKind"/> for the job's schedulers.</summary>
     public void SetOtherKind(WorkDefinition definition, OtherKind? other)
     {

@@ -29,8 +29,8 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
     /// <inheritdoc cref="RunRequest.IsRepair"/>
     public bool IsRepair { get; init; }
 
-    /// <inheritdoc cref="PartitionContext.ListedSince"/>
-    public DateTimeOffset? ListedSince { get; init; }
+    /// <summary>What the plan has about the partition's key, or null without a key source.</summary>
+    public KeyListing? Listing { get; init; }
 
     /// <summary>How far the job has come as a leader job if it is partitioned, and the reverse, or null.</summary>
     public OtherKind? OtherKind { get; init; }
@@ -51,6 +51,13 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
 
     /// <summary>The partition's key, or null for the leader.</summary>
     public string? Key { get; init; }
+
+    /// <summary>Lists the retries for this lease. Only that of a range can be limited to a key.</summary>
+    public IEnumerable<RunRequest> ListRetries()
+    {
+        var key = Key;
+        return Retries?.Requests.Where(retry => retry.Keys is null || retry.AppliesTo(key, existed: false)) ?? [];
+    }
 }
 
 /// <summary>A request to run a job once.</summary>
@@ -69,6 +76,13 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     /// <summary>The <see cref="JobContext.ScheduledTime"/> of a run that serves no unfinished occurrence.</summary>
     public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <summary>
+    /// Makes a retry or dismissal apply to all occurrences after <see cref="At"/> through this time. That start is
+    /// never an occurrence, so an earlier release does nothing.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Through { get; init => field = JobState.NullIfImplausible(value); }
 
     /// <summary>When the request was made, if <see cref="At"/> is the time of an earlier run. For display.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -100,6 +114,9 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
         AllKeys => key is not null,
         _ => key is not null && Keys.Contains(Hash(key), StringComparison.Ordinal),
     };
+
+    /// <summary>Whether a retry or dismissal applies to an occurrence.</summary>
+    public bool Covers(DateTimeOffset time) => time >= At && time <= (Through ?? At);
 
     public RunRequest Close() => new(Id, Keys: null, IsClosed: true);
 

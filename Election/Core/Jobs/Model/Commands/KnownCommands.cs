@@ -29,6 +29,8 @@ internal sealed class KnownCommands(WorkDefinition work)
 
     public OtherKind? OtherKind { get; set; }
 
+    public MissReports? MissReports { get; set; }
+
     /// <summary>The order of the latest pause or resume, and the highest ID of any other command, or zeros.</summary>
     public (long Pause, long Request) Highest => (_pause?.Order ?? 0, HighestId);
 

@@ -24,6 +24,9 @@ internal static class RunIds
     /// <summary>Returns the name that the run of a version had while it was queued. Other runs have only one.</summary>
     public static string WhileQueued(string run) => run.Split('-', 3) is ["due", _, var queued] ? queued : run;
 
+    /// <summary>Names all owed occurrences of a partition, or of the leader.</summary>
+    public static string OfOwed(string? key) => $"owed-{key}";
+
     public static string OfRequest(long request) => Invariant($"request-{request}");
 
     public static string OfKeyRequest(long request) => Invariant($"key-{request}");

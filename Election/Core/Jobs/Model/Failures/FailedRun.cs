@@ -1,18 +1,27 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Describes a run that has not succeeded, and that its job's policy does not repeat.</summary>
+/// <summary>Describes a run that has not succeeded in time, or the occurrences that a job has missed.</summary>
 public sealed class FailedRun
 {
     /// <summary>Gets the name of the job.</summary>
     public required string Job { get; init; }
 
-    /// <summary>Gets the key of the partition, such as a tenant, or null if the job is not partitioned.</summary>
+    /// <summary>
+    /// Gets the key of the partition, such as a tenant. The value is null if the job is not partitioned, and for
+    /// misses, which are reported once for all keys.
+    /// </summary>
     public string? Key { get; init; }
 
     /// <summary>Gets the <see cref="JobContext.ScheduledTime"/> of the run.</summary>
     public required DateTimeOffset ScheduledTime { get; init; }
 
-    /// <summary>Gets the run's last known error or, if no attempt has thrown, says that it was interrupted.</summary>
+    /// <summary>
+    /// Gets the number of occurrences through <see cref="ScheduledTime"/> that were missed, or that a removed key has
+    /// left unfinished. The value is 0 for a run that has failed.
+    /// </summary>
+    public long MissedCount { get; init; }
+
+    /// <summary>Gets the run's last known error or, if no attempt has thrown, says what has happened.</summary>
     public required string Error { get; init; }
 
     /// <summary>

@@ -90,7 +90,8 @@ internal sealed class FailureQueue(
     {
         for (var failure = Peek(); failure is not null; failure = MoveNext())
         {
-            foreach (var callback in callbacks)
+            var isOwn = failure.ClaimAsync is null || await failure.ClaimAsync(_stopping.Token);
+            foreach (var callback in isOwn ? callbacks : [])
                 await SuperviseAsync(callback, failure);
         }
     }

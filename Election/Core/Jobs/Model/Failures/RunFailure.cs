@@ -3,6 +3,12 @@ namespace AspireElection.Jobs;
 /// <summary>A <see cref="FailedRun"/> that waits for the callbacks, and so has no scope yet.</summary>
 internal sealed record RunFailure(string Job, string? Key, DateTimeOffset Time, string Error, Exception? Exception)
 {
+    /// <inheritdoc cref="FailedRun.MissedCount"/>
+    public long MissedCount { get; init; }
+
+    /// <summary>Returns whether this node is to report it, if other nodes may have found the same.</summary>
+    public Func<CancellationToken, Task<bool>>? ClaimAsync { get; init; }
+
     public FailedRun ToFailedRun(IServiceProvider services) => new()
     {
         Job = Job,
@@ -10,6 +16,7 @@ internal sealed record RunFailure(string Job, string? Key, DateTimeOffset Time, 
         ScheduledTime = Time,
         Error = Error,
         Exception = Exception,
+        MissedCount = MissedCount,
         Services = services,
     };
 }

@@ -16,7 +16,7 @@ internal sealed record JobStanding(string Job, IReadOnlyList<WorkProblem> Proble
     public int? OverduePartitions { get; init; }
 
     /// <summary>The sum of <see cref="LeaseFacts.Unfinished"/>. Null whenever <see cref="Overdue"/> is.</summary>
-    public int? Unfinished { get; init; }
+    public long? Unfinished { get; init; }
 
     /// <summary>The <see cref="LeaseFacts.Key"/> of each lease that is <see cref="LeaseFacts.IsOwn"/>.</summary>
     public IEnumerable<string?> OwnKeys { get; init; } = [];

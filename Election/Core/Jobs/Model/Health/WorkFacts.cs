@@ -58,8 +58,8 @@ internal sealed record LeaseFacts
 
     public DateTimeOffset? LastSuccess { get; init; }
 
-    /// <summary>The number of <see cref="JobState.UnfinishedRuns"/>. They are never a problem of health.</summary>
-    public int Unfinished { get; init; }
+    /// <summary>The <see cref="JobState.UnfinishedCount"/>. Such runs are never a problem of health.</summary>
+    public long Unfinished { get; init; }
 }
 
 /// <summary>For how long something has not happened.</summary>

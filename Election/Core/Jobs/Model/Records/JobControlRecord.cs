@@ -27,6 +27,14 @@ internal sealed record JobControlRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasDisabled { get; init; }
 
+    /// <summary>When the job was last disabled, or null if that is unknown. A pause may have begun earlier.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? DisabledAt { get; init; }
+
+    /// <summary>When the job was last enabled, or null. A pause may have ended later.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? EnabledAt { get; init; }
+
     /// <summary>When the job was last resumed or enabled.</summary>
     public DateTimeOffset? ResumedAt { get; init; }
 
@@ -67,9 +75,12 @@ internal sealed record JobControlRecord
         if (next.IsSuspended && !IsSuspended)
             next = next with { SuspendedAt = next.IsPaused ? Earlier(pause!.At, now) : now, WasDisabled = false };
 
+        if (next.IsDisabled && !IsDisabled)
+            next = next with { DisabledAt = now, EnabledAt = null };
+
         // A job may have been resumed while there was no leader. Runs that were due after that are still caught up.
         if (IsDisabled && !commands.IsDisabled)
-            next = next with { ResumedAt = now };
+            next = next with { ResumedAt = now, EnabledAt = now };
         else if (pause is not null && IsNewResume(pause))
             next = next.EndSuspension(Earlier(pause.At, now), wasSeen: IsSuspended, began: null);
 
@@ -77,7 +88,7 @@ internal sealed record JobControlRecord
         if (commands.Disabling is { IsPaused: false } enabling && next.AcceptsEnablingAt(enabling.At, now))
         {
             next = next.EndSuspension(enabling.At, wasSeen: IsSuspended, began: enabling.Previous?.At);
-            next = next with { WasDisabled = true };
+            next = next with { WasDisabled = true, DisabledAt = enabling.Previous?.At, EnabledAt = enabling.At };
         }
 
         return next with { WasDisabled = next.WasDisabled || IsDisabled || next.IsDisabled };

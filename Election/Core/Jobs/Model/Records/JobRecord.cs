@@ -31,11 +31,13 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// <inheritdoc cref="JobPlan.ServedDismissal"/>
     public long ServedDismissal { get; init; }
 
-    /// <summary>The unfinished occurrences, including the changes that their key lacks.</summary>
+    public Backlog Backlog { get; init; } = Backlog.None;
+
+    /// <summary>The details of the latest unfinished occurrences in <see cref="Backlog"/>.</summary>
     public UnfinishedList Unfinished { get; init; } = UnfinishedList.None;
 
-    /// <summary>The unfinished occurrences as their key has them.</summary>
-    public UnfinishedList StoredUnfinished { get; init; } = UnfinishedList.None;
+    /// <summary>Null if the job has never had a backlog.</summary>
+    public BacklogCopy? Copy { get; init; }
 
     /// <inheritdoc cref="JobPlan.CanceledVersions"/>
     public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }
@@ -46,18 +48,35 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     public bool IsSkipped => State?.Status == LeaderJobStatus.Skipped;
 
     /// <inheritdoc cref="RetryQueue.Served"/>
-    public long ServedRetry => Math.Max(State?.Plan?.ServedRetry ?? 0, StoredUnfinished.ServedRetry);
+    public long ServedRetry { get; init; }
 
     /// <summary>
-    /// The backfill or retry that has started. The key that shows a retry as served also has its outcome, whereas that
-    /// of a backfill does not.
+    /// The run of an earlier occurrence that has started. In a record of an earlier release, the key that shows a retry
+    /// as served also has its outcome.
     /// </summary>
     public RunningRetry? RunningRetry => State?.Plan switch
     {
         { RunningBackfill: { } backfill } => backfill,
+        { RunningOwed: { } owed } => owed,
         { RunningRetry: { } retry } when retry.Id > ServedRetry => retry,
         _ => null,
     };
+
+    /// <summary>Returns the owed occurrences that have come due since the record was written, or null.</summary>
+    public OccurrenceRange? FindUnrecordedOwed(DateTimeOffset now)
+    {
+        if (State?.Plan is not { Scheduled: { } position } plan || position > now)
+            return null;
+
+        if (Backlog.OwedSince is not { } since || Control.IsDisabled || Backlog.IsRemoved)
+            return null;
+
+        if (JobSchedule.ParseCron(State.Schedule) is not { } cron)
+            return null;
+
+        var start = position > since ? position : since.AddTicks(1);
+        return OccurrenceRange.Between(cron with { Ends = plan.Ends }, start, now.AddTicks(1));
+    }
 
     /// <summary>Takes the job's name from its ledger key, because the stored state could claim another.</summary>
     public JobState? ForDisplay(string job)
@@ -70,6 +89,8 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             Job = UntrustedText.Line(job),
             LastRuns = Runs,
             UnfinishedRuns = UnfinishedReader.ForDisplay(this),
+            UnfinishedCount = UnfinishedReader.Count(this),
+            OwedCount = Backlog.IsRemoved ? 0 : Backlog.Owed.Count,
             View = new(this)
             {
                 Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
@@ -117,7 +138,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         if (run.ScheduledTime <= earlier.ScheduledTime && run.Term != earlier.Term)
             return this;
 
-        var merged = run with { MissedCount = earlier.MissedCount + run.MissedCount };
+        var merged = run with { MissedCount = int.CreateSaturating((long)earlier.MissedCount + run.MissedCount) };
         return this with { Runs = [.. Runs.SkipLast(1), merged] };
     }
 

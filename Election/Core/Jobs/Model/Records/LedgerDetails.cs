@@ -32,4 +32,5 @@ internal enum LedgerDetail
 {
     ErrorSites,
     UnfinishedRuns,
+    ListedTimes,
 }

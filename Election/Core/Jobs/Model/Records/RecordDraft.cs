@@ -14,11 +14,11 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
 
     public RunningRetry? RunningRetry { get; init; }
 
-    /// <summary>The list that the store is known to have. The plan carries the difference to the current one.</summary>
-    public UnfinishedList Acknowledged { get; init; } = Record.StoredUnfinished;
-
     /// <summary>A list that did not fit into the ledger. An empty one is stored instead, until it changes.</summary>
     public UnfinishedList? Dropped { get; init; }
+
+    /// <summary>A backlog that did not fit into the ledger. It is stored as one span, until it changes.</summary>
+    public Backlog? Compacted { get; init; }
 
     /// <summary>The list to store.</summary>
     public UnfinishedList Unfinished => ReferenceEquals(Dropped, Record.Unfinished)
@@ -62,15 +62,19 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
     /// <summary>Returns the state with the plan, as it is stored.</summary>
     public JobState Compose()
     {
-        var plan = RunningRetry is { IsBackfill: true }
-            ? Plan with { RunningRetry = null, RunningBackfill = RunningRetry }
-            : Plan with { RunningRetry = RunningRetry, RunningBackfill = null };
+        var plan = Plan with
+        {
+            RunningRetry = RunningRetry is { IsBackfill: false, IsOwed: false } ? RunningRetry : null,
+            RunningBackfill = RunningRetry is { IsBackfill: true } ? RunningRetry : null,
+            RunningOwed = RunningRetry is { IsOwed: true } ? RunningRetry : null,
+            Backlog = Plan.Backlog is { } backlog ? ToStored(backlog) : null,
+        };
         var state = State with
         {
             Schedule = Plan.Schedule ?? State.Schedule,
             NextRun = Plan.NextRun ?? Plan.HeldUntil,
             RunRequest = Plan.StartedRequest,
-            Plan = plan with { UnfinishedChanges = FindUnacknowledgedChanges() },
+            Plan = plan,
         };
         if (state.Schedule == JobState.ServiceSchedule)
             return state with { Interrupted = Plan.Crashes };
@@ -86,15 +90,22 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
     {
         // A run-once job is rarely written, and a partition has its own ledger.
         var isFrequent = Plan.Version is null && !isPartition;
-        yield return new("", Compose().ToJson(), isFrequent);
-        if (Record.Runs.Count > 0)
-            yield return new(PastRun.KeySuffix, PastRun.ToJson(Record.Runs), isFrequent);
-
+        // A leader of an earlier release drops the plan's backlog, which is then derived from these two keys.
         if (Record.Unfinished.Term > 0)
         {
             var list = Unfinished with { ServedRetry = Plan.ServedRetry };
-            yield return new(UnfinishedList.KeySuffix, list.ToJson(), isFrequent);
+            yield return new(UnfinishedList.KeySuffix, list.ToJson(), isFrequent) { MustPrecede = true };
         }
+
+        if (Record.Copy is { } copy)
+        {
+            copy = copy with { Backlog = ToStored(copy.Backlog), Shown = Unfinished.Runs.Count };
+            yield return new(BacklogCopy.KeySuffix, copy.ToJson(), isFrequent) { MustPrecede = true };
+        }
+
+        yield return new("", Compose().ToJson(), isFrequent);
+        if (Record.Runs.Count > 0)
+            yield return new(PastRun.KeySuffix, PastRun.ToJson(Record.Runs), isFrequent);
 
         if (Record.ErrorSites is { } sites)
             yield return new(ErrorSite.KeySuffix, ErrorSite.ToJson(sites));
@@ -124,6 +135,5 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
         return !historyShowsSuccess;
     }
 
-    private IReadOnlyList<UnfinishedRun>? FindUnacknowledgedChanges() =>
-        ReferenceEquals(Dropped, Record.Unfinished) ? null : Record.Unfinished.FindChangesSince(Acknowledged);
+    private Backlog ToStored(Backlog backlog) => backlog == Compacted ? backlog.Compact() : backlog;
 }

@@ -23,20 +23,21 @@ internal static class RecordReader
             .. runs.Where(run => run.HasSucceeded).Select(run => run.Version),
             state?.DoneVersion,
         ];
-        var unfinished = UnfinishedList.FromJson(entries.GetValueOrDefault(key + UnfinishedList.KeySuffix));
         var record = new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
             IsUnreadable = json is not null && state is null,
-            Unfinished = UnfinishedReader.Complete(unfinished, state, runs),
-            StoredUnfinished = unfinished,
+            Unfinished = UnfinishedList.FromJson(entries.GetValueOrDefault(key + UnfinishedList.KeySuffix)),
+            Copy = BacklogCopy.FromJson(entries.GetValueOrDefault(key + BacklogCopy.KeySuffix)),
             CanceledVersions = CanceledVersion.ListInEffect(state?.Plan?.CanceledVersions, state),
             ErrorSites = ErrorSite.FromJson(entries.GetValueOrDefault(key + ErrorSite.KeySuffix)),
             Control = JobControlRecord.From(entries, job),
             KeyRequest = state?.Plan?.KeyRequest ?? 0,
+            ServedRetry = state?.Plan?.ServedRetry ?? 0,
             ServedBackfill = state?.Plan?.ServedBackfill ?? 0,
             ServedDismissal = state?.Plan?.ServedDismissal ?? 0,
         };
-        return RecordUpgrade.Upgrade(record, suffix => entries.GetValueOrDefault(key + suffix));
+        record = RecordUpgrade.Upgrade(record, suffix => entries.GetValueOrDefault(key + suffix));
+        return UnfinishedReader.WithBacklog(record, state?.Plan?.Backlog ?? BacklogUpgrade.Convert(record));
     }
 
     /// <summary>Closes a run that the previous term left open, and converts the record for the rules.</summary>
@@ -146,7 +147,7 @@ internal static class RecordReader
     {
         var plan = stored.State is null ? new() : ToPlan(stored, stored.State);
         var running = stored.RunningRetry;
-        var hasSucceeded = running is { IsBackfill: true }
+        var hasSucceeded = running is { IsBackfill: true } or { IsOwed: true }
             ? FindResult(stored, running) is { HasSucceeded: true }
             : IsRetried(running?.Attempt.ScheduledTime);
         var succeededBackfill = hasSucceeded && running is { IsBackfill: true } ? running.Id : 0;
@@ -159,7 +160,8 @@ internal static class RecordReader
             ServedDismissal = stored.ServedDismissal,
             RunningRetry = hasSucceeded ? null : running,
             Current = IsRetried(plan.Current?.Time) ? null : plan.Current,
-            UnfinishedRuns = stored.Unfinished.ListTimes(),
+            Backlog = stored.Backlog == Backlog.None ? null : stored.Backlog,
+            UnfinishedChanges = null,
             CanceledVersions = stored.CanceledVersions,
         };
 

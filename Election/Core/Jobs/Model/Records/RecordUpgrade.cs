@@ -8,6 +8,12 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal static class RecordUpgrade
 {
+    /// <summary>The keys that only earlier releases write.</summary>
+    public static readonly string[] KeySuffixes = [KeyRequestSuffix, BackfillSuffix, DismissalSuffix, CanceledSuffix];
+
+    private const string KeyRequestSuffix = "/key-request", BackfillSuffix = "/backfill";
+    private const string DismissalSuffix = "/dismissal", CanceledSuffix = "/canceled";
+
     /// <summary>Every valid cron expression has an occurrence within this time, or none at all.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366 * 28);
 
@@ -16,9 +22,10 @@ internal static class RecordUpgrade
     public static JobRecord Upgrade(JobRecord record, Func<string, string?> findEntry)
     {
         record = WithSeparateKeys(record, findEntry);
-        if (record.State is not { } state)
+        if (record.State is not { Plan: null or { Backlog: null } } state)
             return record;
 
+        record = WithCarriedChanges(record, state);
         var plan = state.Plan ?? InferPlan(state, record.Runs);
         var unfinished = ListUndatedRuns(record, state, plan);
         if (LacksCurrentRun(state, plan))
@@ -36,17 +43,29 @@ internal static class RecordUpgrade
     {
         return record with
         {
-            KeyRequest = Math.Max(record.KeyRequest, ReadId("/key-request")),
-            ServedBackfill = Math.Max(record.ServedBackfill, ReadId("/backfill")),
-            ServedDismissal = Math.Max(record.ServedDismissal, ReadId("/dismissal")),
+            KeyRequest = Math.Max(record.KeyRequest, ReadId(KeyRequestSuffix)),
+            ServedBackfill = Math.Max(record.ServedBackfill, ReadId(BackfillSuffix)),
+            ServedDismissal = Math.Max(record.ServedDismissal, ReadId(DismissalSuffix)),
             CanceledVersions = record.CanceledVersions ?? CanceledVersion.ListInEffect(ReadCanceled(), record.State),
         };
 
         long ReadId(string suffix) => JobCommands.ParseId(findEntry(suffix)) ?? 0;
 
-        IReadOnlyList<CanceledVersion>? ReadCanceled() => findEntry("/canceled") is { } json
+        IReadOnlyList<CanceledVersion>? ReadCanceled() => findEntry(CanceledSuffix) is { } json
             ? UntrustedJson.Parse(json, RunRecordsJson.Default.IReadOnlyListCanceledVersion)
             : null;
+    }
+
+    /// <summary>A plan without a backlog carries the changes that the list of unfinished runs may lack.</summary>
+    private static JobRecord WithCarriedChanges(JobRecord record, JobState state)
+    {
+        var changes = state.Plan?.UnfinishedChanges?.Where(change => change?.IsPlausible == true) ?? [];
+        var times = changes.Aggregate(record.Unfinished.ListTimes(), UnfinishedRun.Apply);
+        return record with
+        {
+            ServedRetry = Math.Max(record.ServedRetry, record.Unfinished.ServedRetry),
+            Unfinished = UnfinishedReader.Describe(record, times),
+        };
     }
 
     /// <summary>A state without a plan has one time: that of the next run, whatever its reason.</summary>
@@ -120,7 +139,7 @@ internal static class RecordUpgrade
         }
 
         // The term marks these runs as listed, also if they have changed nothing.
-        var listed = list.With(UnfinishedReader.RemoveSuccesses(times, record.Runs), dated, undated[^1]);
+        var listed = list.With(times, dated, undated[^1]);
         return listed with { Term = undated.Max(run => run.Term) };
     }
 

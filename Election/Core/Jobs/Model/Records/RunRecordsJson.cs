@@ -8,4 +8,5 @@ namespace AspireElection.Jobs;
 [JsonSerializable(typeof(IReadOnlyList<CanceledVersion>))]
 [JsonSerializable(typeof(IReadOnlyList<ErrorSite>))]
 [JsonSerializable(typeof(UnfinishedList))]
+[JsonSerializable(typeof(BacklogCopy))]
 internal sealed partial class RunRecordsJson : JsonSerializerContext;

@@ -82,7 +82,27 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunningRetry? RunningBackfill { get; init => field = value?.Sanitize(); }
 
-    /// <summary>The changes of the <see cref="UnfinishedList"/> that the store has not acknowledged.</summary>
+    /// <summary>It is stored apart from a retry, because an earlier release would list it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunningRetry? RunningOwed { get; init => field = value?.Sanitize(); }
+
+    /// <inheritdoc cref="RetryQueue.Range"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RangeProgress? RetriedRange { get; init; }
+
+    /// <summary>A cron job always has one, so that a record without it is known to be of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Backlog? Backlog { get; init; }
+
+    /// <inheritdoc cref="KeyListing.Begins"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Begins { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <inheritdoc cref="KeyListing.Ends"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Ends { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <summary>Only an earlier release writes this: the changes that its list may lack.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<UnfinishedRun>? UnfinishedChanges { get; init; }
 
@@ -114,10 +134,6 @@ internal sealed record SavedPlan
 
     [JsonIgnore]
     public JobControlRecord Control { get => field ?? JobControlRecord.None; init; }
-
-    /// <inheritdoc cref="JobPlan.Unfinished"/>
-    [JsonIgnore]
-    public IReadOnlyList<UnfinishedRun> UnfinishedRuns { get => field ?? []; init; }
 
     [JsonIgnore]
     public long StartedRequest { get; init; }

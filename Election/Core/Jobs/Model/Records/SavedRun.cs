@@ -25,16 +25,19 @@ internal sealed record SavedRun(string Id, DateTimeOffset Time)
     public bool IsPlausible => Id is not null && JobState.NullIfImplausible(Time) is not null;
 }
 
-/// <summary>A retry of an earlier occurrence that has started, and has no result yet.</summary>
-/// <param name="Id">The ID of the retry's command.</param>
+/// <summary>A run of an earlier occurrence that has started, and has no result yet.</summary>
+/// <param name="Id">The ID of the retry's command, or 0 for an owed run.</param>
 /// <param name="Attempt">The entry for the history if the node fails during the attempt.</param>
 internal sealed record RunningRetry(long Id, PastRun Attempt)
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsBackfill { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOwed { get; init; }
+
     [JsonIgnore]
-    public string RunId => RunIds.OfRetry(Id, IsBackfill);
+    public string RunId => IsOwed ? RunIds.OfDueTime(Attempt.ScheduledTime!.Value) : RunIds.OfRetry(Id, IsBackfill);
 
     /// <summary>Returns null if the stored value is damaged.</summary>
     public RunningRetry? Sanitize()
@@ -46,3 +49,8 @@ internal sealed record RunningRetry(long Id, PastRun Attempt)
         return attempt is { ScheduledTime: not null } ? this with { Attempt = attempt } : null;
     }
 }
+
+/// <summary>How far the retry of a range of occurrences has come.</summary>
+/// <param name="Id">The ID of the retry's command.</param>
+/// <param name="Through">The last occurrence that has had its attempt, or null.</param>
+internal sealed record RangeProgress(long Id, DateTimeOffset? Through);

@@ -4,7 +4,7 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>The stored list of a cron job's unfinished occurrences.</summary>
+/// <summary>The details of the latest unfinished occurrences in a job's <see cref="Backlog"/>.</summary>
 /// <param name="Term">The last term that changed the list, or 0 if it has never been written.</param>
 /// <param name="Runs">One entry for each time, oldest first.</param>
 internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
@@ -16,7 +16,7 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
 
     public static UnfinishedList None { get; } = new(0, []);
 
-    /// <summary>A copy of <see cref="SavedPlan.ServedRetry"/> that is written with the retry's outcome.</summary>
+    /// <summary>A copy of <see cref="SavedPlan.ServedRetry"/>, for an earlier release that trusts this list.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ServedRetry { get; init; }
 
@@ -44,20 +44,6 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
             var details = recorded.LastOrDefault(entry => entry?.Error is not null) ?? recorded[^1] ?? origin;
             return Shorten(details with { ScheduledTime = run.Time, Outcome = run.Outcome, Attempts = run.Attempts });
         }
-    }
-
-    /// <summary>Returns the changes that turn an earlier list into this one, or null if there are none.</summary>
-    public IReadOnlyList<UnfinishedRun>? FindChangesSince(UnfinishedList earlier)
-    {
-        if (ReferenceEquals(Runs, earlier.Runs))
-            return null;
-
-        var before = earlier.ListTimes();
-        var after = ListTimes();
-        var removed = before.ExceptBy(after.Select(run => run.Time), run => run.Time);
-        List<UnfinishedRun> changes =
-            [.. removed.Select(run => new UnfinishedRun(run.Time, PastRun.Done, 0)), .. after.Except(before)];
-        return changes.Count > 0 ? changes : null;
     }
 
     /// <summary>Returns an empty list if the stored one is missing or corrupt.</summary>

@@ -8,6 +8,7 @@ namespace AspireElection.Jobs;
 /// <param name="Attempts">The number of attempts that have started.</param>
 internal sealed record UnfinishedRun(DateTimeOffset Time, string Outcome, int Attempts)
 {
+    /// <summary>How many of the latest occurrences are stored and shown with their details.</summary>
     public const int Kept = 20;
 
     [JsonIgnore]
@@ -16,21 +17,10 @@ internal sealed record UnfinishedRun(DateTimeOffset Time, string Outcome, int At
 
     public static UnfinishedRun Of(PastRun entry) => new(entry.ScheduledTime!.Value, entry.Outcome, entry.Attempts);
 
-    /// <summary>
-    /// Adds or replaces the entry for a time. A full list drops its oldest entry, but for a run that had an attempt, it
-    /// first drops those that had none.
-    /// </summary>
-    public static IReadOnlyList<UnfinishedRun> Add(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun added)
+    /// <summary>Adds, replaces or removes the entry for a time.</summary>
+    public static IReadOnlyList<UnfinishedRun> Apply(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun change)
     {
-        var all = Remove(runs, added.Time).Append(added);
-        var kept = all.OrderBy(run => added.Attempts > 0 && run.Attempts > 0).ThenBy(run => run.Time).TakeLast(Kept);
-        return [.. kept.OrderBy(run => run.Time)];
+        var others = runs.Where(run => run.Time != change.Time);
+        return [.. (change.Outcome == PastRun.Done ? others : others.Append(change)).OrderBy(run => run.Time)];
     }
-
-    /// <summary>Returns the same list if it lacks the time, so that a healthy job has nothing to record.</summary>
-    public static IReadOnlyList<UnfinishedRun> Remove(IReadOnlyList<UnfinishedRun> runs, DateTimeOffset time) =>
-        runs.Any(run => run.Time == time) ? [.. runs.Where(run => run.Time != time)] : runs;
-
-    public static IReadOnlyList<UnfinishedRun> Apply(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun change) =>
-        change.Outcome == PastRun.Done ? Remove(runs, change.Time) : Add(runs, change);
 }

@@ -15,7 +15,12 @@ internal abstract class WorkJournal
         Draft = new(recovered, history.Plan, term.Leadership.Term.Candidate.NodeId, term.Leadership.Token);
         History = history with { FollowsOutage = term.Context.Main.Health.HadOutage };
         Writer = new RecordWriter(work.Name, term, stored, Gate, GetEntries);
-        term.Details.Register(detail => detail == LedgerDetail.ErrorSites ? DropSitesAsync() : DropUnfinishedAsync());
+        term.Details.Register(detail => detail switch
+        {
+            LedgerDetail.ErrorSites => DropSitesAsync(),
+            LedgerDetail.UnfinishedRuns => DropUnfinishedAsync(),
+            _ => CompactBacklogAsync(),
+        });
     }
 
     public JobHistory History { get; }
@@ -56,18 +61,7 @@ internal abstract class WorkJournal
         return wasUnsaved ? Writer.WriteAsync(nextRunAt) : Task.CompletedTask;
     }
 
-    protected virtual IEnumerable<RecordEntry> GetEntries()
-    {
-        var list = Draft.Unfinished;
-        return Draft.GetEntries(Term.Partition is not null).Select(entry =>
-            entry.Suffix == UnfinishedList.KeySuffix ? entry with { OnWritten = () => Acknowledge(list) } : entry);
-    }
-
-    private void Acknowledge(UnfinishedList list)
-    {
-        lock (Gate)
-            Draft = Draft with { Acknowledged = list };
-    }
+    protected virtual IEnumerable<RecordEntry> GetEntries() => Draft.GetEntries(Term.Partition is not null);
 
     /// <summary>Returns false if there is nothing to drop.</summary>
     private async Task<bool> DropSitesAsync()
@@ -97,6 +91,23 @@ internal abstract class WorkJournal
 
         // The other entries may still lack this term's plan.
         await Writer.WriteChangesAsync(UnfinishedList.KeySuffix);
+        await Writer.WriteChangesAsync(BacklogCopy.KeySuffix);
+        return true;
+    }
+
+    /// <inheritdoc cref="DropSitesAsync"/>
+    private async Task<bool> CompactBacklogAsync()
+    {
+        lock (Gate)
+        {
+            var backlog = Draft.Record.Backlog;
+            if (backlog.Listed.Ranges.Count <= 1 || backlog == Draft.Compacted)
+                return false;
+
+            Draft = Draft with { Compacted = backlog };
+        }
+
+        await Writer.WriteChangesAsync(BacklogCopy.KeySuffix);
         return true;
     }
 }

@@ -38,7 +38,15 @@ internal sealed record JobOverride(bool IsDisabled, string? Schedule, string? Ti
         if (!matchesBothDays && CronDialects.CheckDayFields(expression) is { } problem)
             throw new ArgumentException(problem);
 
-        return effective with { StartWindow = StartWithin ?? schedule.StartWindow, MatchesBothDays = matchesBothDays };
+        if (schedule.OwesOccurrences && StartWithin is not null)
+            throw new ArgumentException(JobSchedule.WindowConflict);
+
+        return effective with
+        {
+            StartWindow = StartWithin ?? schedule.StartWindow,
+            MatchesBothDays = matchesBothDays,
+            OwesOccurrences = schedule.OwesOccurrences,
+        };
     }
 
     private JobSchedule ApplyTimes(JobSchedule schedule)

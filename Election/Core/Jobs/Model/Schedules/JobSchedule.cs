@@ -9,7 +9,8 @@ public sealed record JobSchedule
     internal const string PeriodPrefix = "every ";
 
     /// <summary>A long downtime can contain millions of occurrences.</summary>
-    private const int MaxListedOccurrences = 1000;
+    internal const string WindowConflict =
+        $"{nameof(StartWithin)} skips a late occurrence, and {nameof(RunEveryOccurrence)} runs it. Remove one of them.";
 
     private readonly ZonedCron? _cron;
 
@@ -47,6 +48,15 @@ public sealed record JobSchedule
     internal TimeSpan? StartWindow { get; init; }
 
     internal bool MatchesBothDays { get; init; }
+
+    /// <summary>Whether <see cref="RunEveryOccurrence"/> applies.</summary>
+    internal bool OwesOccurrences { get; init; }
+
+    /// <inheritdoc cref="KeyListing.Begins"/>
+    internal DateTimeOffset? Begins { get; init; }
+
+    /// <inheritdoc cref="KeyListing.Ends"/>
+    internal DateTimeOffset? Ends { get; init; }
 
     internal bool IsCron => Expression is not null;
 
@@ -150,15 +160,42 @@ public sealed record JobSchedule
     /// </summary>
     /// <param name="window">The length of the window. The setting <c>Jobs:{name}:StartWithin</c> overrides it.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="window"/> is zero or negative.</exception>
-    /// <exception cref="InvalidOperationException">This is not a <see cref="Cron"/> schedule.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// This is not a <see cref="Cron"/> schedule, or it has <see cref="RunEveryOccurrence"/>.
+    /// </exception>
     public JobSchedule StartWithin(TimeSpan window)
     {
+        if (OwesOccurrences)
+            throw new InvalidOperationException(WindowConflict);
         if (window <= TimeSpan.Zero)
             throw new ArgumentOutOfRangeException(nameof(window), window, $"{nameof(StartWithin)} must be positive.");
         return Expression is not null
             ? this with { StartWindow = window }
             : throw new InvalidOperationException(
                 $"The schedule '{this}' has no occurrences. {nameof(StartWithin)} applies only to {nameof(Cron)}.");
+    }
+
+    /// <summary>
+    /// Returns a <see cref="Cron"/> schedule on which each occurrence runs, oldest first, after any downtime, failure
+    /// or pause. By default, a later occurrence replaces an earlier one, which is then left to an operator.
+    /// </summary>
+    /// <remarks>
+    /// Only occurrences after this option was first deployed are owed. One that fails is retried by the job's
+    /// <see cref="JobRetry"/> while later ones run. The option also applies to an expression from the configuration.
+    /// </remarks>
+    /// <exception cref="InvalidOperationException">
+    /// This is not a <see cref="Cron"/> schedule, or it has <see cref="StartWithin"/>.
+    /// </exception>
+    public JobSchedule RunEveryOccurrence()
+    {
+        if (StartWindow is not null)
+            throw new InvalidOperationException(WindowConflict);
+
+        return IsCron
+            ? this with { OwesOccurrences = true }
+            : throw new InvalidOperationException(
+                $"The schedule '{this}' has no occurrences. {nameof(RunEveryOccurrence)} applies only to " +
+                $"{nameof(Cron)}.");
     }
 
     /// <summary>
@@ -186,7 +223,15 @@ public sealed record JobSchedule
     };
 
     /// <summary>Returns the next cron occurrence after the given time, or null if there is none.</summary>
-    internal DateTimeOffset? NextAfter(DateTimeOffset time) => _cron!.NextAfter(time);
+    internal DateTimeOffset? NextAfter(DateTimeOffset time)
+    {
+        var next = _cron!.NextAfter(time < Begins ? Begins.Value.AddTicks(-1) : time);
+        return next >= Ends ? null : next;
+    }
+
+    /// <summary>Returns this schedule with the beginning and the end of another.</summary>
+    internal JobSchedule Within(JobSchedule other) =>
+        IsCron ? this with { Begins = other.Begins, Ends = other.Ends } : this;
 
     /// <summary>Whether a result of <see cref="ToString"/>, as stored in a job's state, is a cron schedule.</summary>
     internal static bool IsCronText(string? text) =>
@@ -223,29 +268,14 @@ public sealed record JobSchedule
     /// <summary>All dates of a cron schedule have the same times, so any three occurrences show this.</summary>
     internal bool IsAtMostDaily(DateTimeOffset from)
     {
-        var first = NextAfter(from);
-        var second = first is null ? null : NextAfter(first.Value);
-        var third = second is null ? null : NextAfter(second.Value);
+        var first = _cron!.NextAfter(from);
+        var second = first is null ? null : _cron.NextAfter(first.Value);
+        var third = second is null ? null : _cron.NextAfter(second.Value);
         return first?.Date != second?.Date && second?.Date != third?.Date;
     }
 
-    /// <summary>Lists the cron occurrences from one time until before another. Other schedules have none.</summary>
-    /// <param name="start">The first time to include.</param>
-    /// <param name="end">The first time to exclude.</param>
-    /// <param name="exactTail">How many of the last occurrences a list that is too long still ends with.</param>
-    internal List<DateTimeOffset> ListOccurrences(DateTimeOffset start, DateTimeOffset end, int exactTail)
-    {
-        List<DateTimeOffset> times = [];
-        var next = Expression is null ? null : NextAfter(start.AddTicks(-1));
-        for (; next < end && times.Count < MaxListedOccurrences; next = NextAfter(next.Value))
-            times.Add(next.Value);
-
-        var isTruncated = next < end;
-        for (var position = 1; isTruncated && position <= exactTail; position++)
-            end = times[^position] = LatestDue(times[0], end.AddTicks(-1));
-
-        return times;
-    }
+    /// <inheritdoc cref="ZonedCron.CountAfter"/>
+    internal long CountAfter(DateTimeOffset after, DateTimeOffset through) => _cron!.CountAfter(after, through);
 
     /// <summary>Moves a missed run past those that were due before a time. Null if no later run is due.</summary>
     internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time)

@@ -16,6 +16,8 @@ internal sealed record ZonedCron(string Expression, TimeZoneInfo Zone)
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan[] Units = [Day, TimeSpan.FromHours(1), TimeSpan.FromMinutes(1)];
+
     /// <summary>Leaves room to subtract a day and an offset.</summary>
     private static readonly DateTime Earliest = DateTime.SpecifyKind(DateTime.MinValue.AddDays(2), DateTimeKind.Utc);
 
@@ -55,6 +57,38 @@ internal sealed record ZonedCron(string Expression, TimeZoneInfo Zone)
             {
                 from = candidate;
             }
+        }
+    }
+
+    /// <summary>Counts the occurrences after one time, through another, in a time that grows with the days.</summary>
+    /// <remarks>Days, hours and minutes with any occurrence have equally many, unless the offset changes.</remarks>
+    public long CountAfter(DateTimeOffset after, DateTimeOffset through)
+    {
+        var perUnit = new long?[Units.Length];
+        return CountUnits(after, through, level: 0);
+
+        long CountUnits(DateTimeOffset from, DateTimeOffset to, int level)
+        {
+            long count = 0;
+            while (NextAfter(from) is { } next && next <= to)
+            {
+                if (level == Units.Length)
+                {
+                    (count, from) = (count + 1, next);
+                    continue;
+                }
+
+                var before = next.AddTicks(-(next.Ticks % Units[level].Ticks) - 1);
+                var last = before + Units[level];
+                var isWhole = before >= from && last <= to
+                    && Zone.GetUtcOffset(before - Day) == Zone.GetUtcOffset(last);
+                count += isWhole
+                    ? perUnit[level] ??= CountUnits(before, last, level + 1)
+                    : CountUnits(from, last < to ? last : to, level + 1);
+                from = last;
+            }
+
+            return count;
         }
     }
 

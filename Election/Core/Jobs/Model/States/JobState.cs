@@ -119,7 +119,8 @@ public sealed record JobState
     /// <summary>
     /// Gets up to 20 of the latest occurrences of a cron job that have not succeeded, oldest first: one entry for each
     /// <see cref="PastRun.ScheduledTime"/> that failed or was interrupted, missed or canceled. Pass that time to
-    /// <see cref="ILeaderElection.RetryJobAsync"/>. They are stored under a separate ledger key.
+    /// <see cref="ILeaderElection.RetryJobAsync"/>. Earlier ones take the place of those that are resolved, and
+    /// <see cref="ILeaderElection.GetUnfinishedRunsAsync"/> returns all of them.
     /// </summary>
     /// <remarks>
     /// An occurrence that came due while the job was paused is listed as missed, unless the job is due
@@ -128,6 +129,20 @@ public sealed record JobState
     /// </remarks>
     [JsonIgnore]
     public IReadOnlyList<PastRun> UnfinishedRuns { get; init; } = [];
+
+    /// <summary>
+    /// Gets the number of all unfinished runs, of which <see cref="UnfinishedRuns"/> has the latest. For a partitioned
+    /// job, it is the sum over all keys.
+    /// </summary>
+    [JsonIgnore]
+    public long UnfinishedCount { get; init; }
+
+    /// <summary>
+    /// Gets the number of past occurrences that will run by themselves, because the job has
+    /// <see cref="JobSchedule.RunEveryOccurrence"/>. Those that have had an attempt are also unfinished runs.
+    /// </summary>
+    [JsonIgnore]
+    public long OwedCount { get; init; }
 
     /// <summary>
     /// Gets the summary of a partitioned job or service in the result of <see cref="ILeaderElection.GetJobsAsync"/>.
@@ -188,6 +203,10 @@ public sealed record JobState
     /// <summary>Returns the state of a run-once job whose version has succeeded.</summary>
     internal JobState AsDone(string version) =>
         this with { State = "done", DoneVersion = version, LastError = null, Progress = null, Interrupted = 0 };
+
+    /// <summary>Also counts what has come due during a pause, or without a leader.</summary>
+    internal JobState WithOwedAt(DateTimeOffset now) =>
+        View.Record.FindUnrecordedOwed(now) is { } due ? this with { OwedCount = OwedCount + due.Count } : this;
 
     internal JobState AsInterrupted() => this with { Status = LeaderJobStatus.Waiting, Interrupted = Interrupted + 1 };
 

@@ -16,9 +16,9 @@ public sealed class PartitionSummary
     public int Unowned { get; init; }
 
     /// <summary>
-    /// Gets the number of partitions from which the job's times, error and unfinished runs are taken: at most 32, the
-    /// failed ones first. If it is below <see cref="Count"/>, read the others with
-    /// <see cref="ILeaderElection.GetPartitionsAsync"/>.
+    /// Gets the number of partitions from which the times and the error are taken. For a cron job, that is
+    /// <see cref="Count"/>. Otherwise it is at most 32, the failed ones first, and
+    /// <see cref="ILeaderElection.GetPartitionsAsync"/> can read the others.
     /// </summary>
     public int Sampled { get; init; }
 }

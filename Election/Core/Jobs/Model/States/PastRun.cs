@@ -37,7 +37,8 @@ public sealed record PastRun
 
     /// <summary>
     /// Gets the number of consecutive missed runs that an entry of <see cref="JobState.LastRuns"/> represents, or 0 for
-    /// any other entry. <see cref="ScheduledTime"/> is that of the latest. At most 1,000 are counted per downtime.
+    /// any other entry. <see cref="ScheduledTime"/> is that of the latest. In <see cref="JobState.UnfinishedRuns"/>,
+    /// only a span has a count: old occurrences from <see cref="Started"/> on, which can be dismissed but not retried.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int MissedCount { get; init; }
@@ -104,7 +105,7 @@ public sealed record PastRun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Attempts { get; init; }
 
-    /// <summary>Whether it is the retry of an earlier occurrence, which does not affect the job's health.</summary>
+    /// <summary>Whether it is a retried or owed earlier occurrence, which does not affect the health.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsRetry { get; init; }

@@ -107,7 +107,7 @@ internal sealed class ClusterProcess
 
     public override string ToString() => $"node {Index}";
 
-    private async Task<IEnumerable<string>> ListKeysAsync(CancellationToken cancellationToken)
+    private async Task<IEnumerable<PartitionKey>> ListKeysAsync(CancellationToken cancellationToken)
     {
         var duration = _cluster.KeySourceHangs ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(5);
         await Host.Clock.PauseAsync(duration, cancellationToken);
@@ -115,6 +115,6 @@ internal sealed class ClusterProcess
         _cluster.Work?.Requests.OnKeysListed();
         return _cluster.KeySourceFails
             ? throw new InvalidOperationException("The tenant database is unavailable.")
-            : _cluster.Keys.ToArray();
+            : _cluster.Keys.Select(key => new PartitionKey(key)).ToArray();
     }
 }

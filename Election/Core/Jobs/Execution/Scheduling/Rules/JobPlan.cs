@@ -17,10 +17,9 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
 
     public FailureState Failures { get; init; } = FailureState.None;
 
-    /// <summary>The latest cron occurrences that were closed without a success, oldest first.</summary>
-    public IReadOnlyList<UnfinishedRun> Unfinished { get; init; } = [];
+    public Backlog Backlog { get; init; } = Backlog.None;
 
-    /// <summary>The ID of the last dismissal that has been applied to <see cref="Unfinished"/>.</summary>
+    /// <summary>The ID of the last dismissal that has been applied to <see cref="Backlog"/>.</summary>
     public long ServedDismissal { get; init; }
 
     /// <summary>The versions of a run-once job that wait for a request. Null if none has ever been canceled.</summary>
@@ -50,12 +49,24 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>The run whose attempt is executing, or null.</summary>
     public JobRun? Running => Retries.Running ?? (Current is { State: RunState.Running } ? Current : null);
 
+    /// <summary>Whether the occurrences that pass are owed, instead of listed.</summary>
+    public bool Owes => Backlog.OwedSince is not null;
+
+    /// <inheritdoc cref="Backlog.IsRemoved"/>
+    public bool IsRemoved => Backlog.IsRemoved;
+
+    /// <summary>The number of occurrences before the schedule position that have not succeeded.</summary>
+    public long RemainingCount => Backlog.Listed.Count + Backlog.Owed.Count +
+        (Current is { IsOpen: true, Cause: RunCause.Schedule } run && !Backlog.Contains(run.Time) ? 1 : 0);
+
     /// <summary>Whether anything starts without a further command.</summary>
-    public bool HasWork => Scheduled is not null || Current is { IsWaiting: true } || Requests.IsPending;
+    public bool HasWork =>
+        Scheduled is not null || Current is { IsWaiting: true } || Requests.IsPending || !Backlog.Owed.IsEmpty;
 
     /// <summary>Whether a run was closed, skipped or dismissed since a plan was saved. Coming due is no move.</summary>
     public bool HasMovedSince(SavedPlan saved) =>
         Closed.Count > 0 || ServedDismissal != saved.ServedDismissal ||
+        Backlog != (saved.Backlog ?? Backlog.None) ||
         (saved.Scheduled is { } position && position != Scheduled?.Wall);
 }
 
@@ -69,6 +80,9 @@ internal enum RunReason
 
     /// <summary>An operator retries or backfills an occurrence.</summary>
     Retry,
+
+    /// <summary>An earlier occurrence is owed.</summary>
+    Owed,
 }
 
 /// <summary>What to do about a job: run it, wait until a time, or, if both members are null, nothing.</summary>

@@ -22,11 +22,11 @@ internal static partial class JobRules
     /// <summary>An occurrence that missed its window while a requested run was open is still the latest one.</summary>
     private static JobRun? FindMissedAfter(JobPlan plan, JobRun run)
     {
-        if (!run.WasRequested || plan.Unfinished is not [.., var latest])
+        if (!run.WasRequested || plan.Backlog.Listed.Ranges is not [.., var latest])
             return null;
 
-        var wasMissedMeanwhile = latest.Outcome == PastRun.Missed && latest.Time > run.Time;
-        return wasMissedMeanwhile ? JobRun.Scheduled(latest.Time) with { State = RunState.Missed } : null;
+        var wasMissedMeanwhile = latest.Outcome == PastRun.Missed && latest.Last > run.Time;
+        return wasMissedMeanwhile ? JobRun.Scheduled(latest.Last) with { State = RunState.Missed } : null;
     }
 
     /// <summary>Closes the current run if it waits, unless a request demands that it is repeated.</summary>
@@ -35,6 +35,9 @@ internal static partial class JobRules
         if (plan.Current is not { IsWaiting: true } run || plan.Requests.IsInterrupted)
             return plan;
 
+        if (IsOccurrence(plan, run) && run.Time > plan.Backlog.OwedSince)
+            return OweCurrent(plan, run);
+
         if (run.State == RunState.WaitingAfterFailure)
             return CloseCurrent(plan, RunState.Failed);
 
@@ -42,7 +45,7 @@ internal static partial class JobRules
     }
 
     /// <summary>Closes a scheduled time for which nothing has started. A request can still serve it.</summary>
-    private static JobPlan CloseOccurrence(JobPlan plan, DateTimeOffset time, RunState outcome, int count = 1)
+    private static JobPlan CloseOccurrence(JobPlan plan, DateTimeOffset time, RunState outcome, long count = 1)
     {
         plan = Close(plan, JobRun.Scheduled(time), outcome, count);
         return plan.Current is { IsOpen: true } ? plan : plan with { Current = plan.Closed[^1].Run };
@@ -61,20 +64,29 @@ internal static partial class JobRules
             return plan;
 
         plan = MoveSchedule(plan, end, now) with { Failures = plan.Failures.Expect(first) };
-        var times = plan.Schedule.ListOccurrences(first, end.Value, exactTail: UnfinishedRun.Kept);
-        var overtaken = times.TakeWhile(time => IsBehindOwnRun(plan, time)).Count();
-        if (overtaken > 0)
-            plan = Close(plan, JobRun.Scheduled(times[overtaken - 1]), RunState.Overtaken, overtaken);
+        (plan, var owedFrom) = Owe(plan, first, end.Value);
+        var firstRecorded = first;
+        while (plan.Schedule.IsCron && firstRecorded < owedFrom && IsBehindOwnRun(plan, firstRecorded))
+            firstRecorded = plan.Schedule.NextAfter(firstRecorded) ?? owedFrom;
 
-        // The oldest occurrence that can be listed also counts those before it.
-        var firstListed = Math.Max(overtaken, times.Count - UnfinishedRun.Kept);
-        for (var index = firstListed; index < times.Count; index++)
+        if (OccurrenceRange.Between(plan.Schedule, first, firstRecorded) is { } overtaken)
+            plan = Close(plan, JobRun.Scheduled(overtaken.Last), RunState.Overtaken, overtaken.Count);
+
+        return ListAsMissed(plan, firstRecorded, owedFrom, wasPaused: false);
+    }
+
+    /// <summary>Closes the occurrences from one time until before another.</summary>
+    private static JobPlan ListAsMissed(JobPlan plan, DateTimeOffset start, DateTimeOffset end, bool wasPaused)
+    {
+        if (OccurrenceRange.Between(plan.Schedule, start, end) is not { } missed)
+            return plan;
+
+        plan = CloseOccurrence(plan, missed.Last, RunState.Missed, missed.Count);
+        return plan with
         {
-            var count = index == firstListed ? firstListed - overtaken + 1 : 1;
-            plan = CloseOccurrence(plan, times[index], RunState.Missed, count);
-        }
-
-        return plan;
+            Backlog = plan.Backlog.List(missed),
+            Closed = [.. plan.Closed.SkipLast(1), plan.Closed[^1] with { First = missed.First, WasPaused = wasPaused }],
+        };
     }
 
     /// <summary>Whether an occurrence of a frequent job came due while its last attempt was executing.</summary>
@@ -137,7 +149,7 @@ internal static partial class JobRules
     /// <summary>Whether the run is for a cron occurrence. An operator can retry only such runs.</summary>
     private static bool IsOccurrence(JobPlan plan, JobRun run) => run.Cause switch
     {
-        RunCause.Retry => true,
+        RunCause.Retry or RunCause.Owed => true,
         RunCause.Schedule => plan.Schedule.IsCron,
         _ => false,
     };
@@ -147,9 +159,19 @@ internal static partial class JobRules
         if (!IsOccurrence(plan, closed))
             return plan;
 
-        var entry = new UnfinishedRun(closed.Time, closed.Outcome, closed.Attempts);
-        return plan with { Unfinished = UnfinishedRun.Add(plan.Unfinished, entry) };
+        // An operator's retry does not use up the attempts of an owed occurrence.
+        var isRetry = closed is { Cause: RunCause.Retry, State: not RunState.Canceled };
+        if (isRetry && plan.Backlog.Owed.Find(closed.Time) is { } owed)
+        {
+            owed = owed with { Attempts = closed.Attempts, Outcome = closed.Outcome };
+            return plan with { Backlog = plan.Backlog.Owe(owed) };
+        }
+
+        return plan with { Backlog = plan.Backlog.List(ToRange(plan, closed)) };
     }
+
+    private static OccurrenceRange ToRange(JobPlan plan, JobRun run) =>
+        new(run.Time, plan.Schedule.IsCron ? plan.Schedule.ToString() : null, run.Outcome) { Attempts = run.Attempts };
 
     private static JobPlan WithCanceledVersion(JobPlan plan, string version) => plan with
     {

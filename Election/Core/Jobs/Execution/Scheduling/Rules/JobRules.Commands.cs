@@ -76,7 +76,7 @@ internal static partial class JobRules
     /// <summary>Returns when an occurrence passes that closes a waiting run or is to be listed, or null.</summary>
     private static DueTime? NextChangeInSuspension(JobPlan plan, Moment now)
     {
-        if (!plan.Control.IsSuspended || !plan.Schedule.IsCron)
+        if (!plan.Control.IsSuspended || !plan.Schedule.IsCron || plan.Owes)
             return null;
 
         if (FindNextPausedOccurrence(plan) is { } paused)
@@ -158,9 +158,10 @@ internal static partial class JobRules
                 if (!isCanceled)
                     break;
 
-                plan = retry.IsBackfill
-                    ? CloseBackfill(plan, retry, RunState.Canceled)
-                    : Close(plan, run with { Cause = RunCause.Retry, Version = null }, RunState.Canceled);
+                if (retry.IsBackfill)
+                    plan = CloseBackfill(plan, retry, RunState.Canceled);
+                else if (retry.Through is null)
+                    plan = Close(plan, run with { Cause = RunCause.Retry, Version = null }, RunState.Canceled);
             }
             else if (retry.IsBackfill)
             {

@@ -34,7 +34,7 @@ internal static partial class JobRules
         if (plan.Edit is not { } edit || done < edit.First || !SharesDate(plan, done, edit.LastDue))
             return plan;
 
-        var isListed = plan.Unfinished.Any(listed => listed.Time == edit.LastDue);
+        var isListed = plan.Backlog.Contains(edit.LastDue);
         var isCurrent = plan.Current?.Time == edit.LastDue;
         return isListed && !isCurrent ? GiveUp(plan, edit.LastDue) : plan;
     }

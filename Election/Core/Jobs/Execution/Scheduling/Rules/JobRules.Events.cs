@@ -8,13 +8,21 @@ internal static partial class JobRules
         Update(plan, commands, plan.Scheduled, now);
 
     /// <summary>
-    /// Decides what starts next: a request, then what is due by the schedule or the retry policy, then an operator's
-    /// retry. A pause holds back only what is due.
+    /// Decides what starts next: a request, an owed occurrence, what is due by the schedule or the retry policy, an
+    /// operator's retry, and last an owed occurrence that has failed. A pause holds back all but an operator's runs.
     /// </summary>
     public static JobDecision Decide(JobPlan plan, Moment now)
     {
+        if (plan.IsRemoved)
+            return default;
+
         if (plan.Requests.IsPending)
             return new(RunReason.Request, WaitUntil: null);
+
+        var owed = FindNextOwed(plan);
+        DueTime? owedAt = owed is null ? null : NextOwedStart(plan, owed, now);
+        if (owed is { RepeatAt: null } && now.HasReached(owedAt))
+            return new(RunReason.Owed, WaitUntil: null);
 
         var due = plan.Control.IsSuspended ? null : NextAutomaticStart(plan, now);
         if (now.HasReached(due))
@@ -22,6 +30,12 @@ internal static partial class JobRules
 
         if (plan.Retries.Waiting.Count > 0)
             return new(RunReason.Retry, WaitUntil: null);
+
+        if (now.HasReached(owedAt))
+            return new(RunReason.Owed, WaitUntil: null);
+
+        if (owedAt is { } repeatAt && (due is null || now.Until(repeatAt) < now.Until(due.Value)))
+            due = repeatAt;
 
         return new(Run: null, WaitUntil: due ?? NextChangeInSuspension(plan, now));
     }
@@ -31,6 +45,13 @@ internal static partial class JobRules
     {
         // An occurrence may have come due since the decision.
         plan = Replace(plan, now) with { BusySince = now.Wall };
+        var isPassed = reason is RunReason.Schedule or RunReason.Repeat && FindNextOwed(plan) is { RepeatAt: null };
+        if (reason == RunReason.Owed || isPassed)
+            return StartOwed(plan);
+
+        if (reason == RunReason.Retry && plan.Retries.Waiting[0] is { Through: not null } range)
+            plan = plan with { Retries = plan.Retries.Begin(range) };
+
         if (reason == RunReason.Retry && plan.Retries.Waiting[0] is { IsBackfill: true } backfill)
             plan = PassBackfilled(plan, backfill, now);
 
@@ -69,6 +90,9 @@ internal static partial class JobRules
         plan = plan with { BusyUntil = now.Wall };
         // A planned handover is neither a failure nor a crash.
         var repeatsInterruption = policy.Allows(retries: 1);
+        if (plan.Retries.Running is { Cause: RunCause.Owed })
+            return EndOwed(plan, result, policy, now);
+
         if (plan.Retries.Running is not null)
             return EndRetry(plan, result.Outcome, repeatsInterruption);
 
@@ -89,13 +113,18 @@ internal static partial class JobRules
     /// <summary>A cancel names the <paramref name="storedPosition"/>, which the other rules may have moved.</summary>
     private static JobPlan Update(JobPlan plan, Commands commands, DueTime? storedPosition, Moment now)
     {
+        if (commands.Listing?.RemovedAt is { } removedAt)
+            return UpdateRemoved(plan, commands, removedAt, now);
+
+        plan = ApplyListing(plan, commands.Listing, now);
         plan = CorrectForClock(plan, now);
         plan = GiveUpRepeatedDate(plan, now);
         plan = ApplyControl(plan, commands, now);
+        plan = SkipDisabled(plan, now);
         plan = ListPausedOccurrences(plan, commands, now);
         plan = ReceiveRequests(plan, commands, now);
         if (commands.Cancel is { } cancel)
-            plan = Cancel(plan, cancel, storedPosition, now);
+            plan = CancelOwed(Cancel(plan, cancel, storedPosition, now), cancel, commands.Key);
 
         plan = Replace(plan, now);
         plan = EnforceStartWindow(plan, now);
@@ -173,17 +202,19 @@ internal static partial class JobRules
         var retries = plan.Retries with { Running = null };
         var staysInQueue = outcome == RunOutcome.Stopped && repeatsInterruption;
         if (!staysInQueue)
-            retries = retries.ServeThrough(run.Id);
+            retries = retries.AfterAttempt(run);
 
-        var state = outcome switch
-        {
-            RunOutcome.Failed => RunState.Failed,
-            RunOutcome.Stopped => RunState.Interrupted,
-            RunOutcome.Canceled => RunState.Canceled,
-            _ => RunState.Done,
-        };
+        var state = StateAfter(outcome);
         // The occurrence stays the current run until the one that has replaced it starts.
         var isCurrentDone = state == RunState.Done && plan.Current?.Time == run.Time;
         return Close(plan with { Retries = retries, Current = isCurrentDone ? null : plan.Current }, run, state);
     }
+
+    private static RunState StateAfter(RunOutcome outcome) => outcome switch
+    {
+        RunOutcome.Failed => RunState.Failed,
+        RunOutcome.Stopped => RunState.Interrupted,
+        RunOutcome.Canceled => RunState.Canceled,
+        _ => RunState.Done,
+    };
 }

@@ -14,13 +14,15 @@ internal static partial class JobRules
         plan = ForgetClosedRun(CloseWaitingRun(plan)) with { Failures = FailureState.None };
         plan = MoveSchedule(plan, next, now);
         // A run would repeat the work of the partitions that have finished, so an operator decides.
-        return other.PartlyServedFrom is { } first ? PassOver(plan, first, next, wasPaused: false) : plan;
+        return other.PartlyServedFrom is { } first
+            ? ListPassed(plan, first, other.ServedBefore, wasPaused: false)
+            : plan;
     }
 
     /// <summary>Gives a job without a record the other kind's position, so that the change loses no run.</summary>
     private static JobHistory InheritPosition(JobHistory past, JobSchedule schedule, Commands commands, Moment now)
     {
-        var isNew = past.Plan.Schedule is null && commands.ListedSince is null;
+        var isNew = past.Plan.Schedule is null && commands.Listing?.ListedSince is null;
         if (!isNew || !schedule.IsCron || commands.OtherKind is not { HasSameSchedule: true } other)
             return past;
 

@@ -1,6 +1,6 @@
 namespace AspireElection.Jobs;
 
-// What backfills and dismissals do besides the rule for retries.
+// What backfills, retries of a range and dismissals do besides the rule for retries.
 internal static partial class JobRules
 {
     /// <summary>Moves the position of a paused job past a backfill, which a resume would run or list again.</summary>
@@ -20,17 +20,33 @@ internal static partial class JobRules
     private static JobPlan CloseBackfill(JobPlan plan, RunRequest backfill, RunState outcome) =>
         Close(plan, new JobRun(RunIds.OfRetry(backfill), backfill.At!.Value, RunCause.Request), outcome);
 
+    /// <summary>A range runs oldest first, so a current run that it contains is its last.</summary>
+    private static DateTimeOffset? FindRetriedTime(JobPlan plan, RunRequest retry)
+    {
+        if (retry.Through is not { } through)
+            return retry.At;
+
+        var progress = plan.Retries.Range?.Id == retry.Id ? plan.Retries.Range : null;
+        var from = (progress?.Through ?? retry.At!.Value).AddTicks(1);
+        var current = plan.Current is { Cause: RunCause.Schedule } run ? run.Time : (DateTimeOffset?)null;
+        var isCurrentInRange = current >= from && current <= through;
+        return plan.Backlog.Unfinished.FindFirst(from, through) ?? (isCurrentInRange ? current : null);
+    }
+
     private static JobPlan Dismiss(JobPlan plan, Commands commands)
     {
         foreach (var dismissal in commands.Dismissals?.ListAfter(plan.ServedDismissal, commands.Key) ?? [])
         {
-            var time = dismissal.At!.Value;
+            var (from, through) = (dismissal.At!.Value, dismissal.Through ?? dismissal.At.Value);
             // The next term would list a closed current run again.
-            if (plan.Current?.Time == time)
+            if (plan.Current is { } current && dismissal.Covers(current.Time))
                 plan = ForgetClosedRun(MarkRetryServed(plan));
 
-            var remaining = UnfinishedRun.Remove(plan.Unfinished, time);
-            plan = plan with { Unfinished = remaining, ServedDismissal = dismissal.Id };
+            // A span is shown with the time of its last occurrence.
+            if (plan.Backlog.Listed.Ranges.FirstOrDefault(range => range.IsSpan && range.Last == from) is { } span)
+                plan = plan with { Backlog = plan.Backlog.Remove(span) };
+
+            plan = plan with { Backlog = plan.Backlog.Dismiss(from, through), ServedDismissal = dismissal.Id };
         }
 
         return plan;

@@ -1,7 +1,7 @@
 namespace AspireElection.Jobs;
 
-// Occurrences that pass although the job could not have run them: it was paused, new, had another schedule, or its key
-// was removed. They are listed so that they can be retried, but no success is expected of them.
+// Occurrences that pass although the job could not have run them: it was paused, new, or had another schedule. They are
+// listed or owed, but no success is expected of them.
 internal static partial class JobRules
 {
     /// <summary>
@@ -14,24 +14,6 @@ internal static partial class JobRules
             return plan;
 
         return PassOver(plan, knownSince.AddTicks(1), plan.Scheduled?.Wall, plan.Control.IsPaused);
-    }
-
-    /// <summary>Closes what has come due before a key returned. A periodic job runs as for a new key.</summary>
-    private static JobPlan PassOverUnlisted(JobPlan plan, DateTimeOffset listedSince, Moment now)
-    {
-        var isFromWrongClock = listedSince - now.Wall > Moment.MaxClockSkew;
-        var end = listedSince < now.Wall ? listedSince : now.Wall;
-        if (isFromWrongClock || plan.Schedule.IsRunOnce || plan.Scheduled?.Wall is not { } first || first >= end)
-            return plan;
-
-        plan = ForgetClosedRun(CloseWaitingRun(plan));
-        // The key was removed on purpose, so it is not overdue.
-        plan = plan with { Failures = plan.Failures with { DueSince = null, FirstAttemptUntil = null } };
-        if (!plan.Schedule.IsCron)
-            return MoveSchedule(plan, end, now);
-
-        var next = plan.Schedule.NextAfter(end.AddTicks(-1));
-        return PassOver(MoveSchedule(plan, next, now), first, next, plan.Control.IsPaused);
     }
 
     /// <summary>Lists what has passed in a pause. Only a later read shows that the job was still paused.</summary>
@@ -52,6 +34,9 @@ internal static partial class JobRules
         if (plan is not { Control: { IsPaused: true, WasDisabled: false }, Schedule.IsCron: true, Scheduled: { } next })
             return null;
 
+        if (plan.Owes)
+            return null;
+
         return next.Wall > plan.Control.SuspendedAt && !IsFrequent(plan.Schedule, next.Wall) ? next.Wall : null;
     }
 
@@ -62,7 +47,7 @@ internal static partial class JobRules
             return plan;
 
         plan = MoveSchedule(ForgetClosedRun(plan), end, now);
-        return plan.Control.WasDisabled ? plan : PassOver(plan, first, end, wasPaused: true);
+        return plan.Control.WasDisabled && !plan.Owes ? plan : PassOver(plan, first, end, wasPaused: true);
     }
 
     /// <summary>Lists the occurrence of an edited schedule that has passed before the old one was due.</summary>
@@ -72,7 +57,7 @@ internal static partial class JobRules
             return plan;
 
         // In a rolling update, the edited schedule may have been in effect at that time.
-        var isAccounted = plan.LastScheduledTime >= passed || plan.Unfinished.Any(run => run.Time == passed);
+        var isAccounted = plan.LastScheduledTime >= passed || plan.Backlog.Contains(passed);
         if (isAccounted || plan.Control.IsDisabled)
             return plan;
 
@@ -83,26 +68,47 @@ internal static partial class JobRules
         return PassOver(plan, passed, passed.AddTicks(1), plan.Control.IsPaused);
     }
 
+    /// <summary>Owes or lists the occurrences until before a time, which is null if no later one follows.</summary>
     private static JobPlan PassOver(JobPlan plan, DateTimeOffset first, DateTimeOffset? end, bool wasPaused)
     {
-        var times = plan.Schedule.ListOccurrences(first, end ?? first, exactTail: UnfinishedRun.Kept);
-        // An entry that had an attempt is worth more than one that only has a time.
-        var room = UnfinishedRun.Kept - plan.Unfinished.Count(run => run.Attempts > 0);
-        var listed = times.TakeLast(room).Where(time => !IsFrequent(plan.Schedule, time)).ToList();
-        if (times.Count > listed.Count)
-            plan = Close(plan, JobRun.Scheduled(times[0]), RunState.Overtaken, times.Count - listed.Count);
+        (plan, var owedFrom) = Owe(plan, first, end ?? plan.Schedule.Ends ?? first);
+        return ListPassed(plan, first, owedFrom, wasPaused);
+    }
 
-        var displaced = plan.Unfinished.Where(run => run.Attempts == 0).SkipLast(room - listed.Count).ToList();
-        if (displaced.Count > 0)
-            plan = plan with { Unfinished = [.. plan.Unfinished.Except(displaced)] };
+    /// <summary>Lists the occurrences until before a time. Frequent ones of an ordinary job are only counted.</summary>
+    private static JobPlan ListPassed(JobPlan plan, DateTimeOffset first, DateTimeOffset end, bool wasPaused)
+    {
+        if (OccurrenceRange.Between(plan.Schedule, first, end) is not { } passed)
+            return plan;
 
-        foreach (var time in listed)
+        var unlisted = passed.Count;
+        foreach (var (start, stop) in plan.Owes ? [(first, end)] : FindInfrequent(plan.Schedule, passed.First, end))
         {
-            plan = CloseOccurrence(plan, time, RunState.Missed);
-            plan = plan with { Closed = [.. plan.Closed.SkipLast(1), plan.Closed[^1] with { WasPaused = wasPaused }] };
+            plan = ListAsMissed(plan, start, stop, wasPaused);
+            unlisted -= plan.Closed[^1].Count;
         }
 
-        return plan.Current?.Time < times.LastOrDefault() ? ForgetClosedRun(plan) : plan;
+        if (unlisted > 0)
+            plan = Close(plan, JobRun.Scheduled(passed.First), RunState.Overtaken, unlisted);
+
+        return plan.Current?.Time < passed.Last ? ForgetClosedRun(plan) : plan;
+    }
+
+    /// <summary>Returns each stretch of occurrences that are at least an hour from their neighbors.</summary>
+    private static IEnumerable<(DateTimeOffset Start, DateTimeOffset End)> FindInfrequent(
+        JobSchedule schedule, DateTimeOffset first, DateTimeOffset end)
+    {
+        for (var time = first; time < end;)
+        {
+            var start = time;
+            while (time < end && !IsFrequent(schedule, time))
+                time = schedule.NextAfter(time) ?? end;
+
+            if (time > start)
+                yield return (start, time < end ? time : end);
+            else
+                time = schedule.NextAfter(time + MinRecordedInterval - TimeSpan.FromTicks(1)) ?? end;
+        }
     }
 
     /// <summary>A request must not reopen a run that a later occurrence has passed.</summary>

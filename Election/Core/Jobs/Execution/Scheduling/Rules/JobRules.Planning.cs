@@ -18,7 +18,7 @@ internal static partial class JobRules
         var previous = isEdited ? JobSchedule.ParseCron(past.Plan.Schedule) : null;
         var plan = PlanConverter.Load(past, previous ?? schedule, policy, now);
         if (plan.Retries.Running is not null)
-            plan = RecoverRetry(plan, past, policy);
+            plan = RecoverRetry(plan, past, policy, now);
 
         plan = RecoverCurrent(plan, past, policy, position, now);
         // Only the current run shows which retry it has served, and a later occurrence may be about to replace it.
@@ -27,29 +27,39 @@ internal static partial class JobRules
         if (commands.Cancel is { } cancel && plan.Current?.Version != schedule.Version)
             plan = CancelCurrent(plan, cancel);
 
-        plan = OnKindChanged(plan, commands.OtherKind, now);
-        if (commands.ListedSince is { } listedSince)
-            plan = PassOverUnlisted(plan, listedSince, now);
+        if (commands.Listing?.RemovedAt is { } removedAt)
+            return UpdateRemoved(plan, commands, removedAt, now);
+
+        // A new key owes what the job has owed since before its first record.
+        if (past.Plan.Schedule is null)
+            plan = SetOwing(plan, commands.Listing?.OwedSince ?? now.Wall);
+
+        plan = OnKindChanged(plan with { Backlog = plan.Backlog with { IsRemoved = false } }, commands.OtherKind, now);
+        plan = PassOverUnlisted(ApplyListing(plan, commands.Listing, now), commands.Listing, now);
 
         var storedPosition = plan.Scheduled;
         if (previous is not null)
             plan = Update(ApplyEndedSuspension(plan, now), commands, storedPosition, now);
 
         if (isEdited)
-            plan = Reschedule(plan, schedule, hadOccurrences: previous is not null, now);
+            plan = Reschedule(plan, schedule.Within(plan.Schedule), hadOccurrences: previous is not null, now);
 
-        return Update(Plan(plan, past.Versions, now), commands, storedPosition, now);
+        plan = Update(Plan(plan, past.Versions, now), commands, storedPosition, now);
+        return SetOwing(plan, now.Wall);
     }
 
     /// <summary>Changes the schedule of a plan that has just been updated under the previous one.</summary>
     public static JobPlan OnScheduleChanged(
         JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now)
     {
-        if (schedule with { StartWindow = plan.Schedule.StartWindow } == plan.Schedule)
-            return plan with { Schedule = schedule };
+        var previous = plan.Schedule;
+        schedule = schedule.Within(previous);
+        var times = schedule with { StartWindow = previous.StartWindow, OwesOccurrences = previous.OwesOccurrences };
+        if (times == previous)
+            return SetOwing(plan with { Schedule = schedule }, now.Wall);
 
         plan = Reschedule(plan, schedule, hadOccurrences: plan.Schedule.IsCron, now);
-        return Plan(plan, succeededVersions, now);
+        return SetOwing(Plan(plan, succeededVersions, now), now.Wall);
     }
 
     /// <summary>Repeats a run that was interrupted, and of which only this node still knows.</summary>
@@ -60,11 +70,15 @@ internal static partial class JobRules
     };
 
     /// <summary>A retry has no backoff, so one that keeps crashing its nodes is not repeated.</summary>
-    private static JobPlan RecoverRetry(JobPlan plan, JobHistory past, JobRetry policy)
+    private static JobPlan RecoverRetry(JobPlan plan, JobHistory past, JobRetry policy, Moment now)
     {
         var crashes = plan.Retries.Crashes + (past.FollowsOutage ? 0 : 1);
+        plan = plan with { Retries = plan.Retries with { Crashes = crashes } };
+        if (plan.Retries.Running!.Cause == RunCause.Owed)
+            return RecoverOwed(plan, policy, now);
+
         var repeats = policy.Allows(retries: 1) && crashes <= BackoffState.ToleratedCrashes;
-        return EndRetry(plan with { Retries = plan.Retries with { Crashes = crashes } }, RunOutcome.Stopped, repeats);
+        return EndRetry(plan, RunOutcome.Stopped, repeats);
     }
 
     private static JobPlan RecoverCurrent(JobPlan plan, JobHistory past, JobRetry policy, int position, Moment now)
@@ -78,8 +92,7 @@ internal static partial class JobRules
             { State: RunState.Running } => Interrupt(plan, repeats, now),
             { State: RunState.WaitingAfterInterruption } when repeats => KeepInterruptedRequest(plan),
             // An upgraded record can have a closed run that is not listed.
-            { IsOpen: false } closed when plan.Unfinished.All(run => run.Time != closed.Time) =>
-                ListAsUnfinished(plan, closed),
+            { IsOpen: false } closed when !plan.Backlog.Contains(closed.Time) => ListAsUnfinished(plan, closed),
             _ => plan,
         };
     }
@@ -87,6 +100,9 @@ internal static partial class JobRules
     /// <summary>Moves the position to an edited schedule, which replaces an occurrence that is due.</summary>
     private static JobPlan Reschedule(JobPlan plan, JobSchedule schedule, bool hadOccurrences, Moment now)
     {
+        if (hadOccurrences)
+            plan = OweThrough(plan, now.Wall, now);
+
         // What a suspension has passed over keeps the times of the previous schedule.
         var hasPassedInSuspension = now.HasReached(plan.Scheduled) && !HasDueOccurrence(plan, now);
         if (hadOccurrences && hasPassedInSuspension)
@@ -116,7 +132,7 @@ internal static partial class JobRules
             return plan;
 
         // A time that an earlier edit has closed is open again, so no retry may run it as well.
-        plan = plan with { Scheduled = new DueTime(time), Unfinished = UnfinishedRun.Remove(plan.Unfinished, time) };
+        plan = plan with { Scheduled = new DueTime(time), Backlog = plan.Backlog.Remove(time) };
         return BeginEditAt(plan, time);
     }
 

@@ -12,7 +12,7 @@ internal static partial class JobRules
     /// </summary>
     public static DateTimeOffset? FindLatestSafeStart(JobPlan plan)
     {
-        if (!plan.Schedule.IsCron || plan.Control.IsSuspended)
+        if (!plan.Schedule.IsCron || plan.Control.IsSuspended || plan.Owes)
             return null;
 
         var repeated = plan.Current is { RepeatAt: not null, WasRequested: false } ? plan.Current : null;

@@ -10,13 +10,13 @@ namespace AspireElection.Jobs;
 internal static partial class JobRules
 {
     /// <summary>Rule 1, accounting: only this function ends a run, and it adds what is to be recorded.</summary>
-    private static JobPlan Close(JobPlan plan, JobRun run, RunState outcome, int count = 1)
+    private static JobPlan Close(JobPlan plan, JobRun run, RunState outcome, long count = 1)
     {
         var closed = run with { State = outcome, RepeatAt = null };
         plan = plan with { Closed = [.. plan.Closed, new(closed, WasRunning: run.State == RunState.Running, count)] };
         if (outcome is RunState.Done or RunState.GivenUp)
         {
-            plan = plan with { Unfinished = UnfinishedRun.Remove(plan.Unfinished, run.Time) };
+            plan = plan with { Backlog = plan.Backlog.Remove(run.Time) };
             return outcome == RunState.Done && plan.Schedule.IsCron ? FinishDate(plan, run) : plan;
         }
 
@@ -26,7 +26,7 @@ internal static partial class JobRules
         return outcome == RunState.Overtaken ? plan : ListAsUnfinished(plan, closed);
     }
 
-    /// <summary>Rule 2, replacement: the latest due occurrence closes everything that waits before it.</summary>
+    /// <summary>Rule 2, replacement: the latest due occurrence closes or owes all that waits before it.</summary>
     private static JobPlan Replace(JobPlan plan, Moment now)
     {
         if (!HasDueOccurrence(plan, now))
@@ -43,10 +43,13 @@ internal static partial class JobRules
 
     /// <summary>
     /// Rule 3, pause: what comes due during a suspension does not run by itself. What was due before a pause continues
-    /// afterwards, unless a later occurrence has passed.
+    /// afterwards, unless a later occurrence has passed. A job that owes its occurrences only waits.
     /// </summary>
     private static JobPlan Suspend(JobPlan plan, Suspension suspension, Moment now)
     {
+        if (plan.Owes)
+            return suspension.Until is { } until ? ExpectSuccessFrom(plan, until) : plan;
+
         var firstSkipped = FirstOccurrenceAfter(plan, suspension.From);
         var hasPassed = suspension.Contains(firstSkipped, now.Wall);
         if (hasPassed)
@@ -102,19 +105,20 @@ internal static partial class JobRules
     /// </summary>
     private static JobRun? FindRetriedRun(JobPlan plan, RunRequest retry, Moment now)
     {
-        if (plan.Control.IsDisabled || !plan.Schedule.IsCron)
+        if (plan.Control.IsDisabled || !plan.Schedule.IsCron || FindRetriedTime(plan, retry) is not { } time)
             return null;
 
         var id = RunIds.OfRetry(retry);
         var isReplaced = plan.Current is not { IsOpen: true } && HasDueOccurrence(plan, now);
-        var retriesCurrentRun = plan.Current is { Cause: RunCause.Schedule } current && current.Time == retry.At;
+        var retriesCurrentRun = plan.Current is { Cause: RunCause.Schedule } current && current.Time == time;
         if (retriesCurrentRun && !isReplaced)
             return plan.Current! with { Id = id, WasRequested = true };
 
-        if (plan.Unfinished.FirstOrDefault(run => run.Time == retry.At) is { } listed)
-            return new JobRun(id, listed.Time, RunCause.Retry) { Attempts = listed.Attempts };
+        if (plan.Backlog.Find(time) is { } listed)
+            return new JobRun(id, time, RunCause.Retry) { Attempts = listed.Attempts };
 
-        return retry.IsBackfill ? new JobRun(id, retry.At!.Value, RunCause.Retry) : null;
+        var isOutsideLifetime = time < plan.Schedule.Begins || time >= plan.Schedule.Ends;
+        return retry.IsBackfill && !isOutsideLifetime ? new JobRun(id, time, RunCause.Retry) : null;
     }
 
     /// <summary>

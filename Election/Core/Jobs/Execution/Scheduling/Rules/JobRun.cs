@@ -22,6 +22,9 @@ internal sealed record JobRun(string Id, DateTimeOffset Time, RunCause Cause)
 
     public bool IsWaiting => State is RunState.Due or RunState.WaitingAfterFailure or RunState.WaitingAfterInterruption;
 
+    /// <summary>Whether it runs beside the current run, so that its outcome does not affect the job's health.</summary>
+    public bool IsApart => Cause is RunCause.Retry or RunCause.Owed;
+
     public bool IsOpen => IsWaiting || State == RunState.Running;
 
     /// <summary>Whatever its policy, a version is attempted in each term until it is done or canceled.</summary>
@@ -51,6 +54,9 @@ internal enum RunCause
 
     /// <summary>An operator's retry or backfill of an occurrence that is not the current run.</summary>
     Retry,
+
+    /// <summary>An owed occurrence that is not the current run.</summary>
+    Owed,
 }
 
 /// <summary>The first four states are open, and <see cref="JobRules"/> closes a run with one of the others.</summary>
@@ -67,7 +73,7 @@ internal enum RunState
     Interrupted,
     Missed,
 
-    /// <summary>An occurrence is counted as missed, but is too frequent to be recorded, or has no room.</summary>
+    /// <summary>An occurrence is counted as missed, but is too frequent to be recorded.</summary>
     Overtaken,
     Canceled,
 
@@ -79,8 +85,14 @@ internal enum RunState
 /// <param name="Run">The run in its final state.</param>
 /// <param name="WasRunning">Whether the end of an attempt closed it, so that the attempt's record covers it.</param>
 /// <param name="Count">The number of consecutive missed occurrences that end with this one.</param>
-internal sealed record ClosedRun(JobRun Run, bool WasRunning, int Count)
+internal sealed record ClosedRun(JobRun Run, bool WasRunning, long Count)
 {
+    /// <summary>The first of those occurrences.</summary>
+    public DateTimeOffset First { get; init; } = Run.Time;
+
+    /// <summary>Whether an earlier failure of this owed occurrence has already been reported.</summary>
+    public bool WasReported { get; init; }
+
     /// <summary>Whether an operator has caused the miss, so that it needs no warning.</summary>
     public bool WasPaused { get; init; }
 

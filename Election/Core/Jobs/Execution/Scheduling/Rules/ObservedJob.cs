@@ -4,7 +4,7 @@ namespace AspireElection.Jobs;
 /// A job, or one of its partitions, as any node finds it in the store. Commands, waits and pages query it instead of
 /// interpreting stored fields. It has no I/O, clock or lock, and is checked together with <see cref="JobRules"/>.
 /// </summary>
-/// <remarks>This file has what is open and what can be retried. The other has what has succeeded.</remarks>
+/// <remarks>This file has what is open and what can be retried.</remarks>
 /// <param name="Record">The stored record.</param>
 /// <param name="Commands">The stored commands that apply to it.</param>
 internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
@@ -75,7 +75,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
             return false;
 
         var job = Of(state, default);
-        if (job.IsCurrentOpen || job.Record.RunningRetry is not null)
+        if (job.IsCurrentOpen || job.Record.RunningRetry is not null || !job.Record.Backlog.Owed.IsEmpty)
             return true;
 
         var isEnabled = !state.View.IsDisabled && state.Status != LeaderJobStatus.Removed;
@@ -104,13 +104,14 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <param name="now">The current time.</param>
     public bool CanRetry(JobSchedule? schedule, DateTimeOffset time, DateTimeOffset now)
     {
-        if (Lists(time))
+        if (ListsAny(time, time))
             return true;
 
         if (Current is { Cause: RunCause.Schedule } current && current.Time == time)
             return !IsAttended || !IsRunning;
 
-        var isUnrecorded = Plan.Scheduled <= time;
+        // An owed occurrence runs by itself.
+        var isUnrecorded = Plan.Scheduled <= time && !(Record.Backlog.OwedSince < time);
         if (!isUnrecorded || CameDueInPause(time))
             return false;
 
@@ -121,11 +122,8 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
         return schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now);
     }
 
-    /// <summary>Whether an occurrence is among <see cref="JobState.UnfinishedRuns"/>.</summary>
-    public bool Lists(DateTimeOffset time) => UnfinishedReader.ForDisplay(Record).Any(run => run.ScheduledTime == time);
-
     /// <summary>Whether an occurrence is running, or starts again without a command.</summary>
-    public bool IsAttempting(DateTimeOffset time) => IsCurrentOpen && Current!.Time == time;
+    public bool IsAttempting(DateTimeOffset time) => !IsRemoved && IsCurrentOpen && Current!.Time == time;
 
     /// <summary>Returns the cron occurrence that a run request would serve, or null if it would add a run.</summary>
     public DateTimeOffset? FindUnfinishedOccurrence(DateTimeOffset now)
@@ -146,6 +144,9 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     {
         if (retry.Id <= Record.ServedRetry)
             return false;
+
+        if (retry.Through is { } through)
+            return Commands.ListRetries().Contains(retry) && ListsAny(retry.At!.Value, through);
 
         // An attempt in progress may still fail, so it is treated as if its node were gone.
         var unattended = this with { IsAttended = false };
@@ -171,6 +172,10 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
 
         if (Record.RunningRetry is { } running)
             yield return running.RunId;
+
+        var mayOwe = Record.Backlog.OwedSince is not null && (IsCurrentOpen || Plan.Scheduled <= now);
+        if (mayOwe || !Record.Backlog.Owed.IsEmpty)
+            yield return RunIds.OfOwed(Commands.Key);
 
         if (Plan.Scheduled is { } due && IsDue(due, now))
         {
@@ -204,7 +209,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     }
 
     private bool IsDue(DateTimeOffset time, DateTimeOffset now) =>
-        time <= now && !Record.Control.IsDisabled && !CameDueInPause(time);
+        time <= now && !Record.Control.IsDisabled && (!CameDueInPause(time) || Record.Backlog.OwedSince is not null);
 
     private bool CameDueInPause(DateTimeOffset time) => Commands.Pause is { IsPaused: true } pause && time > pause.At;
 }

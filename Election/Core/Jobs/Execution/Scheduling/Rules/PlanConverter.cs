@@ -25,7 +25,10 @@ internal static class PlanConverter
         HeldUntil = plan.Failures.HeldUntil?.Wall,
         DueSince = plan.Failures.DueSince,
         FirstAttemptUntil = plan.Failures.FirstAttemptUntil,
-        UnfinishedRuns = plan.Unfinished,
+        Backlog = plan.Schedule.IsCron || plan.Backlog != Backlog.None ? plan.Backlog : null,
+        RetriedRange = plan.Retries.Range,
+        Begins = plan.Schedule.Begins,
+        Ends = plan.Schedule.Ends,
         CanceledVersions = plan.CanceledVersions,
     };
 
@@ -33,6 +36,9 @@ internal static class PlanConverter
     public static JobPlan Load(JobHistory past, JobSchedule schedule, JobRetry policy, Moment now)
     {
         var saved = past.Plan;
+        if (schedule.IsCron)
+            schedule = schedule with { Begins = saved.Begins, Ends = saved.Ends };
+
         return new(schedule, saved.Control)
         {
             Scheduled = saved.Scheduled is { } scheduled ? new DueTime(scheduled) : null,
@@ -50,6 +56,7 @@ internal static class PlanConverter
                 ServedBackfill = saved.ServedBackfill,
                 Running = saved.RunningRetry is { } retry ? Load(retry) : null,
                 Crashes = saved.RetryCrashes,
+                Range = saved.RetriedRange,
             },
             Failures = new()
             {
@@ -60,7 +67,7 @@ internal static class PlanConverter
                 DueSince = saved.DueSince,
                 FirstAttemptUntil = saved.FirstAttemptUntil,
             },
-            Unfinished = saved.UnfinishedRuns,
+            Backlog = LoadBacklog(saved.Backlog ?? Backlog.None, policy, now),
             ServedDismissal = saved.ServedDismissal,
             CanceledVersions = saved.CanceledVersions,
             LastRun = past.LastRun,
@@ -87,6 +94,10 @@ internal static class PlanConverter
         .Append(past.Plan.LastDone)
         .Max();
 
+    /// <summary>The clock that wrote the time of an attempt may have been ahead.</summary>
+    private static Backlog LoadBacklog(Backlog stored, JobRetry policy, Moment now) =>
+        stored.ChangeOwed(range => range with { RepeatAt = now.At(range.RepeatAt, policy.MaxDelay)?.Wall });
+
     private static SavedRun Save(JobRun run) => new(run.Id, run.Time)
     {
         Attempts = run.Attempts,
@@ -97,7 +108,7 @@ internal static class PlanConverter
     };
 
     private static JobRun Load(RunningRetry retry) =>
-        new(retry.RunId, retry.Attempt.ScheduledTime!.Value, RunCause.Retry)
+        new(retry.RunId, retry.Attempt.ScheduledTime!.Value, retry.IsOwed ? RunCause.Owed : RunCause.Retry)
         {
             State = RunState.Running,
             Attempts = retry.Attempt.Attempts,

@@ -60,7 +60,7 @@ internal sealed record JobTerm(JobPlan Plan, RecordDraft Draft, JobRetry Policy)
     public IEnumerable<KeyValuePair<string, string>> GetEntries() => Draft.GetEntries(isPartition: true)
         .Select(entry => KeyValuePair.Create(StoredJob.StateKey + entry.Suffix, entry.Value));
 
-    public JobTerm OnSaved() => this with { Draft = Draft with { Acknowledged = Draft.Unfinished }, IsSaved = true };
+    public JobTerm OnSaved() => this with { IsSaved = true };
 
     public bool Equals(JobTerm? other) => Identity.Equals(other?.Identity);
 

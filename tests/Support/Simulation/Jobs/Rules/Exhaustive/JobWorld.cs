@@ -212,11 +212,22 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         for (var subset = 0; crashes is not null && subset < allWritten; subset++)
         {
             var written = changes.Where((_, index) => (subset & (1 << index)) != 0).ToList();
+            if (!RespectsOrder(changes, written))
+                continue;
+
             var oracle = afterCrash(written.ConvertAll(entry => entry.Key)).OnWritesLost();
             crashes.Add(Crash(oracle) with { Stored = Stored.Write(written) });
         }
 
         return this with { Leader = leader.OnSaved(), Stored = changes.Count == 0 ? Stored : Stored.Write(changes) };
+    }
+
+    /// <summary>The list and the backlog's copy come first, and nothing later is written without them.</summary>
+    private static bool RespectsOrder(
+        List<KeyValuePair<string, string>> changes, List<KeyValuePair<string, string>> written)
+    {
+        var preceding = changes.Count(entry => StoredJob.PrecedingKeys.Contains(entry.Key));
+        return changes.Take(Math.Min(preceding, written.Count)).All(written.Contains);
     }
 
     private JobWorld SetPaused(bool isPaused) => this with

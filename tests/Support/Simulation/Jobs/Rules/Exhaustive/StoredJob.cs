@@ -10,6 +10,8 @@ internal sealed class StoredJob
     public const string StateKey = JobState.KeyPrefix + Name;
     public const string RunsKey = StateKey + "/runs";
 
+    public static readonly string[] PrecedingKeys = [StateKey + "/unfinished", StateKey + "/backlog"];
+
     private const string ControlKey = StateKey + "/control";
 
     // The fields that the release at 3ea953a knows. It drops all others from the three keys that it writes.

@@ -1,0 +1,31 @@
+namespace AspireElection.Jobs;
+
+/// <summary>What the listings of a key source have shown about one key.</summary>
+internal sealed record KeyListing
+{
+    public static KeyListing None { get; } = new();
+
+    /// <summary>When the key was last added. Null if that is unknown, or the first listing had it.</summary>
+    public DateTimeOffset? ListedSince { get; init; }
+
+    /// <summary>
+    /// The last listing that lacked the key, or had an earlier end. It is forgotten after an owner has applied it,
+    /// so that a later loss of the partition's record repeats nothing.
+    /// </summary>
+    public DateTimeOffset? AbsentAt { get; init; }
+
+    /// <inheritdoc cref="Partitions.PartitionKey.Begins"/>
+    public DateTimeOffset? Begins { get; init; }
+
+    /// <inheritdoc cref="Partitions.PartitionKey.Ends"/>
+    public DateTimeOffset? Ends { get; init; }
+
+    /// <summary>False if an earlier release has written the plan, and so dropped the key's times.</summary>
+    public bool HasTimes { get; init; }
+
+    /// <summary>The job's <see cref="Backlog.OwedSince"/>, for a key that has no record yet.</summary>
+    public DateTimeOffset? OwedSince { get; init; }
+
+    /// <summary>The first listing that lacked the key, if it is not listed anymore.</summary>
+    public DateTimeOffset? RemovedAt { get; init; }
+}

@@ -1,0 +1,31 @@
+namespace AspireElection.Partitions;
+
+/// <summary>A key of a partitioned job, such as a tenant, with the times between which it has occurrences.</summary>
+/// <remarks>
+/// A new key of a cron job is due from its beginning or from the last listing without it, whichever is later. A tenant
+/// that signs up during an outage therefore catches up, and an imported one does not run for the past. Keep listing a
+/// key after its end until its last occurrence has run, because a removed key never runs. With another schedule, a key
+/// counts as listed only between its times.
+/// </remarks>
+/// <param name="Key">The value of <see cref="PartitionContext.Key"/>.</param>
+/// <param name="Begins">The earliest time of an occurrence, or null to treat a new key like a plain string.</param>
+/// <param name="Ends">The time from which the key has no occurrence, or null if it has no end.</param>
+public sealed record PartitionKey(string Key, DateTimeOffset? Begins = null, DateTimeOffset? Ends = null)
+{
+    private static readonly DateTimeOffset Earliest = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset Latest = new(2199, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    internal bool Includes(DateTimeOffset time) => !(time < Begins || time >= Ends);
+
+    /// <summary>Returns the key with its times as they are stored, which changes none of its occurrences.</summary>
+    internal PartitionKey Normalize() => new(Key, Normalize(Begins), Normalize(Ends));
+
+    private static DateTimeOffset? Normalize(DateTimeOffset? time)
+    {
+        if (time is null)
+            return null;
+
+        var ticks = Math.Clamp(time.Value.UtcTicks, Earliest.Ticks, Latest.Ticks) + TimeSpan.TicksPerSecond - 1;
+        return new(ticks - (ticks % TimeSpan.TicksPerSecond), TimeSpan.Zero);
+    }
+}
