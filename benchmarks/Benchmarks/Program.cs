@@ -1,14 +1,15 @@
 using System.Runtime.InteropServices;
 using AspireElection.Benchmarks;
 using AspireElection.Benchmarks.Busy;
+using AspireElection.Benchmarks.CatchUp;
 using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Idle;
 using AspireElection.Benchmarks.Partitions;
 using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
-// The benchmark starts itself as a child process, as a contender, a node with partitions or a busy job, or an idle
-// worker.
+// The benchmark starts itself as a child process, as a contender, a node with partitions or a busy job, a biller,
+// or an idle worker.
 switch (args)
 {
     case [ContenderCommand.CommandName, .. var rest]:
@@ -19,6 +20,9 @@ switch (args)
         return 0;
     case [BusyNodeCommand.CommandName, .. var rest]:
         BusyNodeCommand.Run(rest);
+        return 0;
+    case [BillerCommand.CommandName, .. var rest]:
+        await BillerCommand.RunAsync(rest);
         return 0;
     case [IdleWorkerCommand.CommandName, .. var rest]:
         IdleWorkerCommand.Run(rest);

@@ -1,4 +1,5 @@
-// Start any number of instances. They share the tenants, and bill each one exactly once per night:
+// Start any number of instances. They share the tenants, and bill each one exactly once per night, even
+// for the nights in which no instance was running:
 //   ConnectionStrings__postgres='Host=localhost;Username=…;Password=…' dotnet run
 //   ConnectionStrings__mariadb='Server=localhost;Database=…;User ID=…;Password=…' dotnet run
 // For a night every ten seconds, add '--AspireElection:Jobs:invoices:Schedule=*/10 * * * * *'.
@@ -23,11 +24,12 @@ else
     election.UsePostgres("postgres");
 }
 
-builder.Services.AddSingleton<Invoices>();
+builder.Services.AddSingleton<Invoices>().AddSingleton<Tenants>();
 election.AddMigrations<Invoices>((invoices, token) => invoices.CreateTableAsync(token), version: "1")
+    .AddMigrations<Tenants>((tenants, token) => tenants.CreateTableAsync(token), version: "1", name: "tenants")
     .AddPartitionedJob(
         "invoices",
-        JobSchedule.Cron("0 2 * * *"),
-        (_, _) => Task.FromResult<IEnumerable<string>>(["north", "east", "south", "west"]),
+        JobSchedule.Cron("0 2 * * *").RunEveryOccurrence(),
+        (services, token) => services.GetRequiredService<Tenants>().ListAsync(token),
         (context, token) => context.Services.GetRequiredService<Invoices>().BillAsync(context, token));
 await builder.Build().RunAsync();

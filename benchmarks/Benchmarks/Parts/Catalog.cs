@@ -21,6 +21,7 @@ internal static class Catalog
         new JobFailovers(),
         new WarmCaches(),
         new BusyJobs(),
+        new CatchUps(),
         new RecordStoreFailovers(),
         new SqlStatements(),
         new PartitionMoves("partitions", 110, Subject.OnBothStores(NodeKind.OwnRemote, Subject.ComparedCount)),

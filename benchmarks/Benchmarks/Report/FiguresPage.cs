@@ -41,6 +41,8 @@ internal static class FiguresPage
 
             {new MigrationsTable(findings).Section}
 
+            {new CatchUpTable(findings).Section}
+
             {cache}{new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}{firstStart}
 
             ## Environment

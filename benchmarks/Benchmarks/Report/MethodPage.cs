@@ -93,6 +93,10 @@ internal static class MethodPage
 
         {MigrationsTable.Method}
 
+        ## Catching up after an outage
+
+        {CatchUpTable.Method}
+
         ## A warm cache
 
         {CacheTable.Method}

@@ -1,6 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
-using AspireElection.Hosting;
+using AspireElection.Partitions;
 using AspireElection.Tests.Servers;
 using MySqlConnector;
 using Npgsql;
@@ -15,17 +15,24 @@ internal sealed class BillingDatabase(string kind) : IAsyncDisposable
 
     public string SettingFor(int port) => $"ConnectionStrings__{kind}={Server.ConnectionString};Port={port}";
 
-    public void UseAsStore(ElectionBuilder election)
-    {
-        if (Server is PostgresServer)
-            election.UsePostgres(NpgsqlDataSource.Create(Server.ConnectionString));
-        else
-            election.UseSql(_ => new MySqlConnection(Server.ConnectionString));
-    }
-
     public Task<List<Invoice>> ReadInvoicesAsync() => QueryAsync(
         "SELECT tenant, night FROM invoices",
         row => new Invoice(row.GetString(0), DateTimeOffset.Parse(row.GetString(1), CultureInfo.InvariantCulture)));
+
+    public Task SaveAsync(PartitionKey tenant) => ExecuteAsync($"""
+        BEGIN;
+        DELETE FROM tenants WHERE name = '{tenant.Key}';
+        INSERT INTO tenants VALUES ('{tenant.Key}', {Literal(tenant.Begins)}, {Literal(tenant.Ends)});
+        COMMIT
+        """);
+
+    /// <summary>Makes a tenant's invoices fail, from one night until before another.</summary>
+    public Task RejectInvoicesAsync(string tenant, DateTimeOffset from, DateTimeOffset until) => ExecuteAsync($"""
+        ALTER TABLE invoices ADD CONSTRAINT rejected
+        CHECK (tenant <> '{tenant}' OR night < '{from:u}' OR night >= '{until:u}')
+        """);
+
+    public Task AcceptInvoicesAsync() => ExecuteAsync("ALTER TABLE invoices DROP CONSTRAINT rejected");
 
     /// <summary>Ends every session, including those of the election.</summary>
     public async Task EndSessionsAsync()
@@ -38,7 +45,7 @@ internal sealed class BillingDatabase(string kind) : IAsyncDisposable
         {
             try
             {
-                await QueryAsync(end, _ => true);
+                await ExecuteAsync(end);
             }
             catch (MySqlException gone) when (gone.ErrorCode == MySqlErrorCode.NoSuchThread)
             {
@@ -48,6 +55,10 @@ internal sealed class BillingDatabase(string kind) : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
+
+    private static string Literal(DateTimeOffset? time) => time is null ? "NULL" : $"'{time:s}'";
+
+    private async Task ExecuteAsync(string sql) => await QueryAsync(sql, _ => true);
 
     private async Task<List<T>> QueryAsync<T>(string sql, Func<DbDataReader, T> read)
     {

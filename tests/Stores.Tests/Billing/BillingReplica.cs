@@ -7,13 +7,10 @@ namespace AspireElection.Tests.Billing;
 /// <summary>One process of the billing sample, which reaches its database through a proxy.</summary>
 internal sealed class BillingReplica : IAsyncDisposable
 {
-    public const string EverySecond = "* * * * * *";
-
-    public static readonly string[] Tenants = ["north", "east", "south", "west"];
-
     public BillingReplica(
         string application,
         string node,
+        string schedule,
         BillingDatabase database,
         Action<BillingReplica, BillingStep, ProxiedConnection> onStep)
     {
@@ -27,7 +24,7 @@ internal sealed class BillingReplica : IAsyncDisposable
                 database.SettingFor(Proxy.Port),
                 $"AspireElection__NodeId={node}",
                 $"AspireElection__LeaseDuration={TestLeases.Short}",
-                $"AspireElection__Jobs__invoices__Schedule={EverySecond}",
+                $"AspireElection__Jobs__invoices__Schedule={schedule}",
                 "Logging__LogLevel__AspireElection=Warning",
                 "DOTNET_TieredPGO=0",
             ]);

@@ -1,10 +1,11 @@
+using AspireElection.Partitions;
 using AspireElection.Tests.Faults.Harness;
 
 namespace AspireElection.Tests.Billing;
 
 /// <summary>
-/// Runs three replicas through nights of one second, with one fault after another. It fails as soon as a tenant has two
-/// invoices for a night.
+/// Runs three replicas through nights of one second, with one fault after another and without an operator. It fails as
+/// soon as a tenant has two invoices for a night, or one for a night that it does not have.
 /// </summary>
 internal sealed class BillingScenario(string application, string kind) : IAsyncDisposable
 {
@@ -12,30 +13,38 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
 
     private const int MinNights = 200;
 
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
     private readonly BillingDatabase _database = new(kind);
+    private readonly BillingCalendar _calendar = new();
     private readonly List<BillingReplica> _all = [];
     private readonly List<BillingReplica> _live = [];
     private readonly Dictionary<string, int> _injected = [];
-    private BillingOperator? _operator;
+    private string _newestTenant = "west";
     private Trap? _trap;
     private List<Invoice> _invoices = [];
-
-    private static int Tenants => BillingReplica.Tenants.Length;
+    private List<Invoice> _required = [];
 
     private static DateTimeOffset Now => DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+
+    private IEnumerable<Invoice> Missing => _required.Except(_invoices);
 
     private (string Name, Func<Task> InjectAsync)[] Faults =>
     [
         ("kills between the commit and the job's record", () => EndAsync(BillingStep.Committed, Signal.Kill)),
         ("lost commit responses", LoseCommitResponseAsync),
+        ("outages of 3 nights", () => OutageAsync(nights: 3, Signal.Kill)),
         ("freezes inside the transaction", () => FreezeAsync(BillingStep.Inserted)),
         ("sessions ended inside the transaction", () => EndSessionsAsync(BillingStep.Inserted)),
         ("handovers at the commit", () => EndAsync(BillingStep.Committed, Signal.Terminate)),
         ("lost commit responses", LoseCommitResponseAsync),
+        ("tenants that fail for five nights", FailTenantAsync),
+        ("outages of 40 nights", () => OutageAsync(nights: 40, Signal.Kill)),
         ("freezes after the commit", () => FreezeAsync(BillingStep.Committed)),
         ("kills inside the transaction", () => EndAsync(BillingStep.Inserted, Signal.Kill)),
         ("sessions ended at the commit", () => EndSessionsAsync(BillingStep.Committed)),
         ("lost commit responses", LoseCommitResponseAsync),
+        ("outages of 12 nights", () => OutageAsync(nights: 12, Signal.Terminate)),
         ("freezes before the fence", () => FreezeAsync(BillingStep.BeforeFence)),
         ("handovers inside the transaction", () => EndAsync(BillingStep.Inserted, Signal.Terminate)),
     ];
@@ -45,8 +54,6 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
         await _database.Server.StartAsync();
         await StartReplicasAsync();
         await UntilBilledAsync();
-        _operator = new BillingOperator(_database);
-        await _operator.StartAsync();
 
         var first = Now;
         for (var count = 0; count < Faults.Length || Now < first.AddSeconds(MinNights); count++)
@@ -58,31 +65,22 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
             Report($"night {(Now - first).TotalSeconds}: recovered from one of the {name}");
         }
 
-        var end = Now;
-        var nights = Enumerable.Range(0, (int)(end - first).TotalSeconds).Select(n => first.AddSeconds(n)).ToList();
-        await UntilAsync("the listed nights have been retried", () => _operator.RetryListedAsync(end));
-        var retried = _operator.RequestedNights;
+        await EditScheduleAsync();
+        await OutageAsync(nights: 6, Signal.Kill);
+        await UntilBilledAsync();
 
-        // A job that is due more often than hourly does not list the nights that pass behind one of its runs.
-        await ReadInvoicesAsync();
-        var unlisted = FindIncomplete(nights).Count;
-        await UntilAsync("every night is complete", async () =>
-        {
-            await _operator.RunAsync(FindIncomplete(nights));
-            return FindIncomplete(nights).Count == 0;
-        });
+        var end = Now;
+        _required = [.. _calendar.ListRequired(first, end)];
+        await UntilAsync("every tenant has an invoice for each of its nights", () => !Missing.Any());
 
         var skipped = _all.Sum(replica => replica.CountLines("was already billed"));
-        var invoices = _invoices.Count(invoice => invoice.Night >= first && invoice.Night < end);
-        Report($"{nights.Count} nights, {invoices} invoices, {retried} nights retried, {unlisted} unlisted ones run");
+        Report($"{(end - first).TotalSeconds} nights, {_calendar.TenantCount} tenants, {_required.Count} invoices");
         Report($"{skipped} runs found their record; {string.Join(", ", _injected.Select(f => $"{f.Value} {f.Key}"))}");
-        Assert.Equal(nights.Count * Tenants, invoices);
         Assert.NotEqual(0, skipped);
     }
 
     public async ValueTask DisposeAsync()
     {
-        _operator?.Dispose();
         foreach (var replica in _all)
             await replica.DisposeAsync();
         await _database.DisposeAsync();
@@ -90,11 +88,63 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
 
     private static void Report(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
 
-    private async Task EndAsync(BillingStep step, int signal)
+    /// <summary>Meanwhile, one tenant joins, the previous one leaves, and one does both.</summary>
+    private async Task OutageAsync(int nights, int signal)
     {
-        var victim = await TrapAsync(step, (replica, _) => Signal.Send(replica.Process.Id, signal));
-        await UntilAsync("the process has exited", () => Task.FromResult(victim.Process.HasExited));
-        _live.Remove(victim);
+        foreach (var replica in _live)
+            Signal.Send(replica.Process.Id, signal);
+
+        await UntilAsync("all processes have exited", () => _live.TrueForAll(replica => replica.Process.HasExited));
+        _live.Clear();
+
+        var start = Now;
+        var (early, late) = (start.AddSeconds(1 + (nights / 3)), start.AddSeconds(1 + (nights * 2 / 3)));
+        var number = _calendar.TenantCount;
+        await SaveAsync(_calendar[_newestTenant] with { Ends = late });
+        await SaveAsync(new($"visitor-{number}", Begins: early, Ends: late));
+        await SaveAsync(new(_newestTenant = $"newcomer-{number}", Begins: early));
+
+        await UntilAsync("the nights have passed", () => Now > start.AddSeconds(nights));
+        await StartReplicasAsync();
+    }
+
+    private Task SaveAsync(PartitionKey tenant)
+    {
+        _calendar.Set(tenant);
+        return _database.SaveAsync(tenant);
+    }
+
+    private async Task FailTenantAsync()
+    {
+        const string Tenant = "east";
+        var first = Now.AddSeconds(5);
+        var end = first.AddSeconds(5);
+        await _database.RejectInvoicesAsync(Tenant, first, end);
+        await UntilAsync("its later nights are not held back", () => _invoices.Contains(new(Tenant, end)));
+        await _database.AcceptInvoicesAsync();
+    }
+
+    /// <summary>Replaces the replicas in a rolling update.</summary>
+    private async Task EditScheduleAsync()
+    {
+        _calendar.BeginEdit(Now);
+        foreach (var replica in _live.ToList())
+        {
+            Signal.Send(replica.Process.Id, Signal.Terminate);
+            await ReplaceAsync(replica);
+        }
+
+        await UntilBilledAsync();
+        _calendar.EndEdit(Now);
+    }
+
+    private async Task EndAsync(BillingStep step, int signal) =>
+        await ReplaceAsync(await TrapAsync(step, (replica, _) => Signal.Send(replica.Process.Id, signal)));
+
+    private async Task ReplaceAsync(BillingReplica ending)
+    {
+        await UntilAsync("the process has exited", () => ending.Process.HasExited);
+        _live.Remove(ending);
         await StartReplicasAsync();
     }
 
@@ -137,56 +187,52 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
     {
         while (_live.Count < 3)
         {
-            _all.Add(new BillingReplica(application, $"node-{_all.Count}", _database, OnStep));
+            _all.Add(new BillingReplica(application, $"node-{_all.Count}", _calendar.Schedule, _database, OnStep));
             _live.Add(_all[^1]);
         }
 
-        return UntilAsync(
+        // A replica is started when its migrations have created the tables.
+        return Wait.UntilAsync(
+            () => Task.FromResult(_live.All(replica => replica.CountLines("Application started") > 0)),
             "three replicas have started",
-            () => Task.FromResult(_live.All(replica => replica.CountLines("Application started") > 0)));
+            Describe,
+            Patience);
     }
 
     private Task UntilBilledAsync()
     {
         var now = Now;
-        return UntilAsync("every tenant has been billed again", async () =>
-        {
-            await ReadInvoicesAsync();
-            return _invoices.Where(each => each.Night > now).DistinctBy(each => each.Tenant).Count() == Tenants;
-        });
+        return UntilAsync("every tenant has been billed again", () =>
+            !_calendar.ListActive().Except(_invoices.Where(each => each.Night > now).Select(each => each.Tenant)).Any());
     }
 
-    private List<DateTimeOffset> FindIncomplete(List<DateTimeOffset> nights) =>
-        [.. nights.Except(_invoices.CountBy(each => each.Night).Where(n => n.Value == Tenants).Select(n => n.Key))];
+    private async Task UntilAsync(string description, Func<bool> condition)
+    {
+        // Faster polling would take the processor from the replicas.
+        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
+        await Wait.UntilAsync(PollAsync, description, Describe, Patience);
+
+        async Task<bool> PollAsync()
+        {
+            await polls.WaitForNextTickAsync();
+            await ReadInvoicesAsync();
+            return condition();
+        }
+    }
 
     private async Task ReadInvoicesAsync()
     {
         _invoices = await _database.ReadInvoicesAsync();
         if (_invoices.CountBy(invoice => invoice).FirstOrDefault(count => count.Value > 1).Key is { } duplicate)
             Assert.Fail($"{DuplicateMessage}: {duplicate}");
+
+        Assert.DoesNotContain(_invoices, invoice => !_calendar.Allows(invoice));
     }
 
-    /// <summary>Retries the listed nights while it waits, because a tenant lists only its latest 20.</summary>
-    private async Task UntilAsync(string description, Func<Task<bool>> condition)
+    private string Describe()
     {
-        // Faster polling would take the processor from the replicas.
-        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
-        await Wait.UntilAsync(PollAsync, description, Describe, TimeSpan.FromMinutes(2));
-
-        async Task<bool> PollAsync()
-        {
-            await polls.WaitForNextTickAsync();
-            if (_operator is not null)
-            {
-                await _operator.RetryListedAsync(Now);
-                await ReadInvoicesAsync();
-            }
-
-            return await condition();
-        }
-
-        string Describe() =>
-            string.Join('\n', _live.SelectMany(each => each.Process.Output.TakeLast(60).Concat(each.Process.Errors)));
+        var output = _live.SelectMany(each => each.Process.Output.TakeLast(60).Concat(each.Process.Errors));
+        return string.Join('\n', Missing.Take(50).Select(invoice => $"Missing: {invoice}").Concat(output));
     }
 
     private sealed record Trap(BillingStep Step, Action<BillingReplica, ProxiedConnection> Inject)

@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Billing;
 public abstract class BillingTests(string kind)
 {
     [Fact]
-    public async Task Each_tenant_has_exactly_one_invoice_for_each_of_200_nights_with_faults()
+    public async Task Each_tenant_has_exactly_one_invoice_for_each_of_its_nights_without_an_operator()
     {
         await using var scenario = new BillingScenario("Billing", kind);
         await scenario.RunAsync();

@@ -10,6 +10,9 @@ public sealed class LongWorkHistoriesTests
     [Fact]
     public void The_first_histories_of_work_satisfy_every_invariant() => Seeds.Run(150, seed => WorkHistory.Run(seed));
 
+    [Fact]
+    public void Many_histories_of_cron_jobs_account_for_every_occurrence() => Seeds.Run(100, OccurrenceHistory.Run);
+
     /// <summary>Runs the next 900 seeds, half of them on each core.</summary>
     [Fact]
     public void Many_random_histories_of_work_satisfy_every_invariant() => Parallel.Invoke(

@@ -8,6 +8,7 @@ internal static class WorkMutants
     private const string Closing = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Closing.cs";
     private const string Planning = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Planning.cs";
     private const string Requests = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Commands.cs";
+    private const string Owing = "Core/Jobs/Execution/Scheduling/Rules/JobRules.Owing.cs";
     private const string Failures = "Core/Jobs/Execution/Scheduling/Rules/FailureState.cs";
     private const string Converter = "Core/Jobs/Execution/Scheduling/Rules/PlanConverter.cs";
     private const string Retry = "Core/Jobs/Model/Schedules/BackoffState.cs";
@@ -53,6 +54,18 @@ internal static class WorkMutants
         InSearch("an earlier release's list is ignored", "a rollback loses a failed night",
             new Edit("Core/Jobs/Model/Records/RecordReader.cs",
                 "?? BacklogUpgrade.Convert(record)", "?? Backlog.None")),
+        InSearch("a failed owed run is not retried", "a night waits for an operator after one timeout",
+            new Edit(Owing, "result.ReturnedLate || !policy.Allows(run.Attempts)", "policy.Allows(run.Attempts)")),
+        InSearch("a later occurrence replaces an owed one", "an interrupted night is never billed",
+            new Edit(Closing, "run.Time > plan.Backlog.OwedSince", "run.Time < plan.Backlog.OwedSince")),
+        new(
+            new("a new key begins when it is listed", "a tenant that signs up during an outage is not billed",
+                new Edit(
+                    "Core/Jobs/Execution/Scheduling/Rules/JobRules.Keys.cs",
+                    "absentAt || absentAt > now.Wall",
+                    "absentAt || absentAt < now.Wall")),
+            TestClass.LongWorkHistoriesTests,
+            "Many_histories_of_cron_jobs_account_for_every_occurrence"),
         InSearch("a failed retry stays in the queue", "a retry is attempted without end",
             new Edit(Events, "outcome == RunOutcome.Stopped && repeatsInterruption", "repeatsInterruption")),
         InSearch("another version forgets a cancel", "a canceled version starts after a handover to the old build",

@@ -8,7 +8,6 @@ public sealed record JobSchedule
 {
     internal const string PeriodPrefix = "every ";
 
-    /// <summary>A long downtime can contain millions of occurrences.</summary>
     internal const string WindowConflict =
         $"{nameof(StartWithin)} skips a late occurrence, and {nameof(RunEveryOccurrence)} runs it. Remove one of them.";
 

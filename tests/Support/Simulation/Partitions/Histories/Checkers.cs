@@ -14,6 +14,7 @@ internal static class Checkers
     public const string RemovedKeysStayStopped = nameof(RemovedKeysStayStopped);
     public const string NoRunWithoutRequest = nameof(NoRunWithoutRequest);
     public const string EveryRequestIsServed = nameof(EveryRequestIsServed);
+    public const string EveryOccurrenceIsAccounted = nameof(EveryOccurrenceIsAccounted);
     public const string OnlyFinishedRunsAreDone = nameof(OnlyFinishedRunsAreDone);
     public const string PausedWorkDoesNotStart = nameof(PausedWorkDoesNotStart);
     public const string TokensNeedNoPool = nameof(TokensNeedNoPool);

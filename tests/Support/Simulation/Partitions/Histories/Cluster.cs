@@ -21,6 +21,7 @@ internal sealed class Cluster : IDisposable
         History = new Tests.Histories.History(setup.CreatePlan() with { CreateCandidate = CreateCandidate });
         Ownership = new Ownership(this);
         Work = setup.JobRetry is { } retry ? new Application(this, retry) : null;
+        CronJobs = setup.CronRetry is { } cronRetry ? new CronJobs(this, cronRetry) : null;
     }
 
     public ClusterSetup Setup { get; }
@@ -36,6 +37,8 @@ internal sealed class Cluster : IDisposable
     public List<string> Keys { get; }
 
     public Application? Work { get; }
+
+    public CronJobs? CronJobs { get; }
 
     /// <summary>The key of a partition whose service ends its process shortly after it has started.</summary>
     public string? FatalKey { get; set; }

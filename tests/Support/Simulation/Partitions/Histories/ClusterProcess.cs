@@ -32,7 +32,8 @@ internal sealed class ClusterProcess
                 Rotation = index,
             }),
         ];
-        var leaderWork = cluster.Work?.DefineLeaderWork(this) ?? [];
+        var leaderWork = cluster.Work?.DefineLeaderWork(this) ?? cluster.CronJobs?.DefineLeaderWork(this) ?? [];
+        definitions.AddRange(cluster.CronJobs?.DefinePartitionedJobs(this) ?? []);
         if (cluster.Work is { } work)
             definitions.Add(work.DefinePartitionedJob(this, definitions[0]));
         var context = Candidate.Work.CreateContext([.. leaderWork, .. definitions.Select(d => d.Work)], Host.Clock);

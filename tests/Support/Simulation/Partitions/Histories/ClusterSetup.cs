@@ -39,6 +39,9 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
     /// <summary>If set, each process also has the jobs and services of a <see cref="Application"/>.</summary>
     public JobRetry? JobRetry { get; init; }
 
+    /// <summary>If set, each process also has the <see cref="CronJobs"/>.</summary>
+    public JobRetry? CronRetry { get; init; }
+
     public Plan CreatePlan()
     {
         const long Millisecond = TimeSpan.TicksPerMillisecond;

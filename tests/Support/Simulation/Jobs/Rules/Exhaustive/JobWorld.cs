@@ -4,7 +4,7 @@ using static AspireElection.Tests.Jobs.Rules.Exhaustive.RuleViolationException;
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 
 /// <summary>One state of the search: the time, the store, the leader if there is one, and the oracle.</summary>
-internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracle Oracle)
+internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, JobOracle Oracle)
 {
     private const int MaxStepsToSettle = 50;
 
@@ -38,7 +38,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     private ResultOracle Results { get; init; } = new();
 
     public static JobWorld Create(Scenario scenario) =>
-        new JobWorld(scenario, Origin, new(scenario.Repeats, scenario.Schedule)).Lead(scenario.Schedule, null);
+        new JobWorld(scenario, Origin, JobOracle.Create(scenario)).Lead(scenario.Schedule, null);
 
     /// <summary>Returns the next state, or null if the event is impossible in this one.</summary>
     /// <param name="happening">The event.</param>
@@ -48,7 +48,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         JobEvent.ShortTime => Wait(Time + Scenario.ShortTime).React(crashes),
         JobEvent.NextOccurrence when NextOccurrence() is { } next => Wait(next + Second).React(crashes),
         // An earlier release distinguishes a retry from the next run only by the time of its start.
-        JobEvent.Success when Leader?.Attempt?.Cause == RunCause.Retry =>
+        JobEvent.Success when Leader?.Attempt?.IsApart == true =>
             Wait(Time + Second).End(RunOutcome.Done, crashes).React(crashes),
         JobEvent.Success when IsRunning => End(RunOutcome.Done, crashes).React(crashes),
         JobEvent.Failure when IsRunning => End(RunOutcome.Failed, crashes).React(crashes),
@@ -103,7 +103,8 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
 
     private void CheckReaders()
     {
-        if (Oracle.HasLostWrites)
+        // A wait or the health check can learn of an owed run, which these oracles do not follow.
+        if (Oracle.HasLostWrites || Schedule.OwesOccurrences)
             return;
 
         if (Schedule.Version is { } version)
@@ -118,7 +119,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     }
 
     private ResultOracle ResultsAfter(RunOutcome? outcome) =>
-        Leader!.Attempt!.Cause == RunCause.Retry ? Results : Results.OnEnded(outcome);
+        Leader!.Attempt!.IsApart ? Results : Results.OnEnded(outcome);
 
     private DateTimeOffset? NextOccurrence() => Schedule switch
     {
@@ -151,7 +152,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         return world.React(isEdited ? null : crashes);
     }
 
-    private JobWorld Crash(RunOracle oracle) => this with { Leader = null, Oracle = oracle };
+    private JobWorld Crash(JobOracle oracle) => this with { Leader = null, Oracle = oracle };
 
     /// <summary>One turn of the scheduler's loop.</summary>
     private JobWorld React(List<JobWorld>? crashes)
@@ -172,7 +173,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         leader = leader.Start(reason, Now);
         var attempt = leader.Attempt!;
         var started = this with { Oracle = Oracle.OnStarted(attempt.Time, attempt.Attempts, Time) };
-        if (attempt.Cause != RunCause.Retry)
+        if (!attempt.IsApart)
             started = started with { Results = Results.OnStarted() };
 
         // A run begins even if its start cannot be written.
@@ -202,7 +203,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     }
 
     /// <summary>Writes what has changed, and adds a crash for each incomplete subset of those writes.</summary>
-    private JobWorld Save(JobTerm leader, List<JobWorld>? crashes, Func<List<string>, RunOracle> afterCrash)
+    private JobWorld Save(JobTerm leader, List<JobWorld>? crashes, Func<List<string>, JobOracle> afterCrash)
     {
         if (IsSettling || leader.IsSaved)
             return this with { Leader = leader };

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 
-/// <summary>What the <see cref="RunOracle"/> has seen happen to one scheduled time.</summary>
+/// <summary>What a <see cref="JobOracle"/> has seen happen to one scheduled time.</summary>
 /// <param name="Time">The time that came due or was requested.</param>
 /// <param name="IsOccurrence">Whether the time belongs to a cron schedule.</param>
 internal sealed record RunFacts(DateTimeOffset Time, bool IsOccurrence)

@@ -3,27 +3,17 @@ using static AspireElection.Tests.Jobs.Rules.Exhaustive.RuleViolationException;
 
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 
-/// <summary>
-/// A list of what came due, what started and what was recorded. It throws if that contradicts the reference, and calls
-/// nothing in the rules.
-/// </summary>
-internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
+/// <summary>The oracle of a job whose later occurrence replaces an earlier one.</summary>
+internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
 {
     /// <summary>The number of pauses that a resume carries.</summary>
     private const int KnownPauses = 3;
-
-    public ValueList<RunFacts> Runs { get; private init; } = ValueList<RunFacts>.Empty;
-
-    public bool IsPaused { get; private init; }
 
     private Demand Request { get; init; }
 
     private int Pauses { get; init; }
 
     private int Crashes { get; init; }
-
-    /// <summary>Whether a save was incomplete, so that the store may not know of an attempt.</summary>
-    public bool HasLostWrites { get; private init; }
 
     /// <summary>Whether the history has runs without a time, so that an extra run can pass for an occurrence.</summary>
     private bool HasEarlierReleaseLed { get; init; }
@@ -49,9 +39,9 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     public bool HasOpenRun =>
         Request == Demand.MustRun || MustRunVersion || Runs.Any(run => run.MustRun || run.Retry == Demand.MustRun);
 
-    public bool HasSucceeded(string version) => SucceededVersions.Contains(version);
+    public override bool HasSucceeded(string version) => SucceededVersions.Contains(version);
 
-    public RunOracle OnDue(DateTimeOffset time, bool isBehindOwnRun) => this with
+    public override RunOracle OnDue(DateTimeOffset time, bool isBehindOwnRun) => this with
     {
         Runs = Runs.Map(run => run with { MustRun = false }).Add(new(time, IsOccurrence: true)
         {
@@ -61,10 +51,10 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         }),
     };
 
-    /// <summary>A period or an edit may have replaced whatever was open.</summary>
-    public RunOracle OnMayBeReplaced() => this with { Runs = Runs.Map(run => run with { MustRun = false }) };
+    public override RunOracle OnMayBeReplaced() =>
+        this with { Runs = Runs.Map(run => run with { MustRun = false }) };
 
-    public RunOracle OnPaused(bool isPaused) => this with
+    public override RunOracle OnPaused(bool isPaused) => this with
     {
         IsPaused = isPaused,
         Pauses = Pauses + (isPaused ? 1 : 0),
@@ -72,10 +62,10 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         Runs = Runs.Map(run => run with { MustRun = run.MustRun && !run.HasFailed }),
     };
 
-    public RunOracle OnRequested(DateTimeOffset now) =>
+    public override RunOracle OnRequested(DateTimeOffset now) =>
         this with { Request = Demand.MustRun, Runs = Version is null ? Runs.Add(new(now, IsOccurrence: false)) : Runs };
 
-    public RunOracle OnRetryRequested(DateTimeOffset time, bool isAccepted, JobState stored)
+    public override RunOracle OnRetryRequested(DateTimeOffset time, bool isAccepted, JobState stored)
     {
         var isListed = stored.UnfinishedRuns.Any(run => run.ScheduledTime == time);
         Require(isAccepted || !isListed, "a retry of {0:T} was refused, although it is listed", time);
@@ -88,7 +78,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         });
     }
 
-    public RunOracle OnCanceled(DateTimeOffset now, bool isAccepted, JobState stored)
+    public override RunOracle OnCanceled(DateTimeOffset now, bool isAccepted, JobState stored)
     {
         Require(isAccepted || !HasOpenRun, "a cancel found nothing, although a run is open");
         var shown = stored.View.Record.State?.Plan?.Current?.Version;
@@ -106,7 +96,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         };
     }
 
-    public RunOracle OnTermStarted(JobSchedule schedule, bool isEdited, DateTimeOffset now)
+    public override RunOracle OnTermStarted(JobSchedule schedule, bool isEdited, DateTimeOffset now)
     {
         var isSettled = SucceededVersions.Contains(schedule.Version) || CanceledVersions.Contains(schedule.Version);
         isSettled |= AlsoNamedVersions.Contains(schedule.Version);
@@ -123,7 +113,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     /// An earlier release skips everything that was due before the end of a pause. It also drops what only the plan
     /// shows of a retry, which then runs again.
     /// </summary>
-    public RunOracle OnEarlierReleaseLed()
+    public override RunOracle OnEarlierReleaseLed()
     {
         var mayHaveOnlyPlan = HasLostWrites || Crashes > 0;
         return this with
@@ -141,9 +131,9 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         };
     }
 
-    public RunOracle OnWritesLost() => this with { HasLostWrites = true, MustRunVersion = false };
+    public override RunOracle OnWritesLost() => this with { HasLostWrites = true, MustRunVersion = false };
 
-    public RunOracle OnStarted(DateTimeOffset time, int attempt, DateTimeOffset now)
+    public override RunOracle OnStarted(DateTimeOffset time, int attempt, DateTimeOffset now)
     {
         var run = Runs.FirstOrDefault(run => run.Time == time);
         var isRetry = run is { Retry: not Demand.None };
@@ -179,10 +169,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         return servesRequest ? next with { Request = Demand.MayRun } : next;
     }
 
-    /// <param name="time">The scheduled time of the attempt.</param>
-    /// <param name="outcome">Null for a crash.</param>
-    /// <param name="isRecorded">Whether the store is certain to show the outcome.</param>
-    public RunOracle OnEnded(DateTimeOffset time, RunOutcome? outcome, bool isRecorded)
+    public override RunOracle OnEnded(DateTimeOffset time, RunOutcome? outcome, bool isRecorded)
     {
         var isInterrupted = outcome is null or RunOutcome.Stopped;
         var hasSucceeded = outcome == RunOutcome.Done;
@@ -221,10 +208,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         }
     }
 
-    /// <summary>Checks the record of a job that is resumed, whose attempts have succeeded, and that is idle.</summary>
-    /// <param name="stored">What an application reads.</param>
-    /// <param name="isOccurrenceNear">Whether the next occurrence comes before a backoff could end.</param>
-    public void CheckSettled(JobState stored, bool isOccurrenceNear)
+    public override void CheckSettled(JobState stored, bool isOccurrenceNear)
     {
         Require(Request != Demand.MustRun, "a request was not served");
         Require(!MustRunVersion, "the version {0} did not run", Version);

@@ -16,7 +16,7 @@ internal sealed record Scenario(JobSchedule Schedule, JobSchedule? Other, JobRet
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(7);
 
     public static IReadOnlyList<string> Kinds { get; } =
-        ["hourly", "hourly with a window", "frequent", "periodic", "manual", "once"];
+        ["hourly", "hourly with a window", "frequent", "periodic", "manual", "once", "every occurrence"];
 
     public bool Repeats => Policy.MaxRetries != 0;
 
@@ -34,6 +34,7 @@ internal sealed record Scenario(JobSchedule Schedule, JobSchedule? Other, JobRet
             "hourly" => new(hourly, JobSchedule.Cron("58 * * * *"), policy),
             "hourly with a window" => new(hourly.StartWithin(Window), null, policy),
             "frequent" => new(JobSchedule.Cron("*/30 * * * *"), null, policy),
+            "every occurrence" => new(hourly.RunEveryOccurrence(), null, policy),
             "periodic" => new(JobSchedule.Every(TimeSpan.FromHours(1)), null, policy),
             "manual" => new(JobSchedule.Manual, null, policy),
             _ => new(JobSchedule.Once("v1"), JobSchedule.Once("v2"), policy),
