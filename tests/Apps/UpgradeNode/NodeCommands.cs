@@ -67,6 +67,12 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
             case ["run-occurrence", var job, var year]:
                 await election.RunOccurrenceAsync(job, YearlyJobs.OccurrenceIn(year));
                 return null;
+            case ["dismiss", var job, var year]:
+                await election.DismissOccurrenceAsync(job, YearlyJobs.OccurrenceIn(year));
+                return null;
+            case ["unfinished", var job]:
+                return await QueryAsync(async () => (await election.GetJobsAsync()).Single(state => state.Job == job)
+                    .UnfinishedRuns.Select(run => run.ScheduledTime!.Value.Year));
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));
         }

@@ -113,6 +113,10 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
     public Task UntilAllReadAsync(string job, string description, Func<JobView, bool> condition) =>
         UntilAsync($"all nodes read that {description}", () => AllReportAsync($"job {job}", condition));
 
+    public Task UntilAllListAsync(string job, int[] years) => UntilAsync(
+        $"all nodes list {string.Join(' ', years)}",
+        () => AllReportAsync<int[]>($"unfinished {job}", listed => listed.Order().SequenceEqual(years)));
+
     public Task UntilAllServeAsync(CacheView expected) =>
         UntilAsync($"all nodes serve {expected}", () => AllReportAsync<CacheView>("cache", expected.Equals));
 

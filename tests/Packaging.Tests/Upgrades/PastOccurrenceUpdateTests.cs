@@ -9,6 +9,51 @@ public sealed class PastOccurrenceUpdateTests
     private static readonly string[] s_jobs = [YearlyJobs.LeaderJob, YearlyJobs.PartitionedJob];
 
     [Fact]
+    public async Task No_unfinished_run_is_lost_or_listed_again_while_the_previous_release_leads()
+    {
+        const string Job = YearlyJobs.LeaderJob;
+        var earlier = await NodeBuild.OfPreviousReleaseAsync();
+        await using var cluster = new MixedCluster("redis");
+        await cluster.StartAsync(NodeBuild.Current, count: 0);
+        var worker = cluster.Start(NodeBuild.Current, YearlyJobs.Flag);
+        List<int> unfinished = [];
+        foreach (var year in Enumerable.Range(1976, 24))
+            await FailAsync(year);
+
+        await ReplaceWorkerAsync(earlier);
+        await FailAsync(2000);
+        await worker.SendAsync($"dismiss {Job} 1990");
+        unfinished.Remove(1990);
+        await cluster.UntilAllListAsync(Job, [.. unfinished.TakeLast(19)]);
+
+        await ReplaceWorkerAsync(NodeBuild.Current);
+        while (unfinished.Count > 19)
+        {
+            await worker.SendAsync($"dismiss {Job} {unfinished[^1]}");
+            unfinished.RemoveAt(unfinished.Count - 1);
+            await UntilLatestAreListedAsync();
+        }
+
+        await cluster.StopAsync();
+
+        async Task FailAsync(int year)
+        {
+            await worker.SendAsync($"run-occurrence {Job} {year}");
+            unfinished.Add(year);
+            await UntilLatestAreListedAsync();
+        }
+
+        async Task ReplaceWorkerAsync(NodeBuild build)
+        {
+            await cluster.StopAsync(worker);
+            worker = cluster.Start(build, YearlyJobs.Flag);
+            await UntilLatestAreListedAsync();
+        }
+
+        Task UntilLatestAreListedAsync() => cluster.UntilAllListAsync(Job, [.. unfinished.TakeLast(20)]);
+    }
+
+    [Fact]
     public async Task Neither_build_repeats_a_backfill_or_a_retry_that_the_other_has_served()
     {
         var earlier = await NodeBuild.OfPreviousReleaseAsync();

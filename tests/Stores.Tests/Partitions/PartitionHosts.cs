@@ -108,6 +108,24 @@ internal sealed class PartitionHosts(string store, int count) : IAsyncDisposable
         return true;
     });
 
+    public Task UntilAsync(string description, Func<Task<bool>> condition) => Wait.UntilAsync(
+        async () =>
+        {
+            try
+            {
+                return await condition();
+            }
+            catch (StoreUnavailableException)
+            {
+                return false;
+            }
+        },
+        description,
+        () => $"{Journal.Starts} starts; running: " +
+            string.Join(", ", Journal.Running.Keys.CountBy(partition => partition.Term.Candidate.NodeId)) +
+            $"; {Warnings.Count} warnings, ending with:\n{string.Join('\n', Warnings.TakeLast(20))}",
+        TimeSpan.FromMinutes(2));
+
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_hosts.Select(host => host.StopAsync()));
@@ -130,22 +148,4 @@ internal sealed class PartitionHosts(string store, int count) : IAsyncDisposable
     private async Task<bool> AllMapsShowAsync(Func<PartitionMap, PartitionState, bool> condition) =>
         (await Task.WhenAll(Nodes.Select(node => node.GetPartitionsAsync(Service))))
         .All(map => map.Partitions.Count == count && map.Partitions.All(partition => condition(map, partition)));
-
-    private Task UntilAsync(string description, Func<Task<bool>> condition) => Wait.UntilAsync(
-        async () =>
-        {
-            try
-            {
-                return await condition();
-            }
-            catch (StoreUnavailableException)
-            {
-                return false;
-            }
-        },
-        description,
-        () => $"{Journal.Starts} starts; running: " +
-            string.Join(", ", Journal.Running.Keys.CountBy(partition => partition.Term.Candidate.NodeId)) +
-            $"; {Warnings.Count} warnings, ending with:\n{string.Join('\n', Warnings.TakeLast(20))}",
-        TimeSpan.FromMinutes(2));
 }

@@ -19,9 +19,16 @@ internal static class BacklogUpgrade
         var known = listed.Concat(shown).Concat(ListClosedSince(record, copy.Term))
             .DistinctBy(run => run.Time)
             .ToList();
-        var absent = known.Skip(listed.Count).OrderBy(run => run.Time).ToList();
-        var unsuccessful = absent.FindAll(run => !UnfinishedReader.HasSucceeded(record.Runs, run.Time));
-        var displaced = unsuccessful.Take(known.Count - UnfinishedRun.Kept).ToList();
+        var absent = known.Skip(listed.Count).ToList();
+        var survivors = listed.IntersectBy(shown.Select(run => run.Time), run => run.Time).ToList();
+        var hasAddedAttempt = listed.Except(survivors).Any(run => run.Attempts > 0);
+        var displaced = absent
+            .Where(run => !UnfinishedReader.HasSucceeded(record.Runs, run.Time))
+            .Where(run => !survivors.Exists(survivor => IsDisplacedBefore(survivor, run)))
+            .OrderBy(run => hasAddedAttempt && run.Attempts > 0)
+            .ThenBy(run => run.Time)
+            .Take(known.Count - UnfinishedRun.Kept)
+            .ToList();
 
         var backlog = shown.IntersectBy(absent.Except(displaced).Select(run => run.Time), run => run.Time)
             .Aggregate(copy.Backlog, (remaining, resolved) => remaining.Remove(resolved.Time));
@@ -31,6 +38,10 @@ internal static class BacklogUpgrade
 
         return backlog;
     }
+
+    /// <summary>A full list drops its oldest entry, but for a run with an attempt, first those without one.</summary>
+    private static bool IsDisplacedBefore(UnfinishedRun one, UnfinishedRun other) =>
+        one.Time < other.Time && (one.Attempts == 0 || other.Attempts > 0);
 
     /// <summary>The history counts misses even if the list had no room for them.</summary>
     private static IEnumerable<UnfinishedRun> ListClosedSince(JobRecord record, long term)

@@ -14,7 +14,8 @@ internal static partial class JobRules
         JobHistory past, JobSchedule schedule, JobRetry policy, int position, Commands commands, Moment now)
     {
         past = InheritPosition(past, schedule, commands, now);
-        var isEdited = past.Plan.Schedule != schedule.ToString();
+        var isNew = past.Plan.Schedule is null;
+        var isEdited = !isNew && past.Plan.Schedule != schedule.ToString();
         var previous = isEdited ? JobSchedule.ParseCron(past.Plan.Schedule) : null;
         var plan = PlanConverter.Load(past, previous ?? schedule, policy, now);
         if (plan.Retries.Running is not null)
@@ -31,7 +32,7 @@ internal static partial class JobRules
             return UpdateRemoved(plan, commands, removedAt, now);
 
         // A new key owes what the job has owed since before its first record.
-        if (past.Plan.Schedule is null)
+        if (isNew)
             plan = SetOwing(plan, commands.Listing?.OwedSince ?? now.Wall);
 
         plan = OnKindChanged(plan with { Backlog = plan.Backlog with { IsRemoved = false } }, commands.OtherKind, now);
