@@ -132,6 +132,17 @@ internal static partial class JobRules
         return plan.Schedule.IsRunOnce ? plan with { Scheduled = null } : plan;
     }
 
+    /// <summary>The interrupted request of another version has no current run in this build.</summary>
+    private static JobPlan CancelInheritedRequest(JobPlan plan, CancelCommand cancel)
+    {
+        if (plan is not { Current: null, Requests: { IsInterrupted: true } requests })
+            return plan;
+
+        var isCanceled = cancel.Covers(RunIds.OfRequest(requests.Started)) ||
+            cancel.Covers(RunIds.OfKeyRequest(requests.StartedForKey));
+        return isCanceled ? plan with { Requests = requests with { IsInterrupted = false } } : plan;
+    }
+
     /// <summary>Cancels the latest occurrence that was due for the caller. It had replaced the earlier ones.</summary>
     private static JobPlan CancelDueOccurrences(JobPlan plan, DateTimeOffset seenAt, Moment now)
     {

@@ -80,7 +80,7 @@ internal static partial class JobRules
     /// </remarks>
     private static JobPlan Cancel(JobPlan plan, CancelCommand cancel, DueTime? storedDueTime, Moment now)
     {
-        plan = CancelCurrent(plan, cancel);
+        plan = CancelInheritedRequest(CancelCurrent(plan, cancel), cancel);
         foreach (var request in plan.Requests.Waiting.Where(request => cancel.Covers(request.Run.Id)))
             plan = CloseRequest(plan, request, RunState.Canceled);
 

@@ -18,6 +18,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
     /// <summary>Whether the history has runs without a time, so that an extra run can pass for an occurrence.</summary>
     private bool HasEarlierReleaseLed { get; init; }
 
+    private bool HasLastTermLostWrites { get; init; }
+
     private DateTimeOffset? CanceledAt { get; init; }
 
     private ValueList<string> CanceledVersions { get; init; } = ValueList<string>.Empty;
@@ -82,7 +84,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
     {
         Require(isAccepted || !HasOpenRun, "a cancel found nothing, although a run is open");
         var shown = stored.View.Record.State?.Plan?.Current?.Version;
-        var seen = HasLostWrites ? shown : Version;
+        var seen = HasLastTermLostWrites ? shown : Version;
         var isVersionOpen = seen is not null && !SucceededVersions.Contains(seen);
         return this with
         {
@@ -104,6 +106,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
         {
             Schedule = schedule,
             Version = schedule.Version,
+            HasLastTermLostWrites = false,
             MustRunVersion = schedule.Version is not null && !isSettled && !HasLostWrites,
         };
         return isEdited ? next.OnEdited(now) : next;
@@ -131,7 +134,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
         };
     }
 
-    public override RunOracle OnWritesLost() => this with { HasLostWrites = true, MustRunVersion = false };
+    public override RunOracle OnWritesLost() =>
+        this with { HasLostWrites = true, HasLastTermLostWrites = true, MustRunVersion = false };
 
     public override RunOracle OnStarted(DateTimeOffset time, int attempt, DateTimeOffset now)
     {
@@ -182,7 +186,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
             IsSuccessRecorded = hasSucceeded && isRecorded,
             HasFailed = outcome == RunOutcome.Failed,
             MayBeUnknown = run.MayBeUnknown || (run.CameDueInPause && !isRecorded),
-            MustRun = runsAgain && !run.HasSucceeded && IsLatest(run) &&
+            MustRun = runsAgain && !run.HasSucceeded && IsLatest(run) && !MayBeListedByMistake(run) &&
                 Schedule is { StartWindow: null, Period: null },
             Retry = hasSucceeded && run.Retry == Demand.MustRun ? Demand.MayRun : After(run.Retry),
         });
@@ -242,6 +246,9 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule) : JobOracle
         var later = Runs.Where(other => other is { IsOccurrence: true, MayBeUnknown: false } && other.Time > run.Time);
         return run.MayBeUnknown ? [] : later.Where(other => !isExempt || other is { Attempts: > 0, WasAsked: false });
     }
+
+    /// <summary>An extra run may have passed for the occurrence, whose retry then gets only one attempt.</summary>
+    private bool MayBeListedByMistake(RunFacts run) => HasEarlierReleaseLed && run.CameDueInPause;
 
     private bool IsFrequent(DateTimeOffset time) => Schedule.NextAfter(time) - time < TimeSpan.FromHours(1);
 
