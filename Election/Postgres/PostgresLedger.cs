@@ -8,28 +8,36 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class PostgresLedger(PooledStatements pool) : ILedger
 {
+    private const string UnlessOlderTerm = """
+        ON CONFLICT (election) DO UPDATE
+            SET token = excluded.token, node_id = excluded.node_id, incarnation = excluded.incarnation
+            WHERE f.token < excluded.token
+            OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
+        """;
+
+    private const string UnlessOvertaken = """
+        ON CONFLICT (election) DO UPDATE SET token = excluded.token, node_id = excluded.node_id
+            WHERE s.node_id <> excluded.node_id OR s.token <= excluded.token
+        """;
+
     // A write is rejected if a newer term has written, or if a newer term was granted but has not written yet.
-    private const string Fence = """
+    private const string Fence = $"""
         WITH fence AS (
             INSERT INTO election_ledger_fence AS f (election, token, node_id, incarnation)
             SELECT $1, $2, $3, $4 WHERE NOT EXISTS (
                 SELECT FROM election_terms t WHERE t.election = $1
                 AND (t.token > $2 OR (t.token = $2 AND (t.node_id, t.incarnation) <> ($3, $4))))
-            ON CONFLICT (election) DO UPDATE
-                SET token = excluded.token, node_id = excluded.node_id, incarnation = excluded.incarnation
-                WHERE f.token < excluded.token
-                OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
+            {UnlessOlderTerm}
             RETURNING 1)
         """;
 
     // The fence table also has a row "election/key" for each key, with the stamp of its last write. No election has a
     // slash in its name.
-    private const string Stamp = Fence + """
+    private const string Stamp = Fence + $"""
         , stamped AS (
             INSERT INTO election_ledger_fence AS s (election, token, node_id, incarnation)
             SELECT $1 || '/' || $5, $6, $7, '' FROM fence
-            ON CONFLICT (election) DO UPDATE SET token = excluded.token, node_id = excluded.node_id
-                WHERE s.node_id <> excluded.node_id OR s.token <= excluded.token
+            {UnlessOvertaken}
             RETURNING 1)
         """;
 
@@ -38,6 +46,34 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             INSERT INTO election_ledger (election, key, value, token) SELECT $1, $5, $8, $2 FROM stamped
             ON CONFLICT (election, key) DO UPDATE SET value = excluded.value, token = excluded.token)
         """ + CommitDurably;
+
+    // This is Write for many rows. All nodes lock the fence rows in the same order, and before any other row.
+    private const string WriteGroup = $"""
+        WITH writes AS (
+            SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8)
+                AS w (election, token, node_id, incarnation, key, sequence, writer, value)),
+        fence AS (
+            INSERT INTO election_ledger_fence AS f (election, token, node_id, incarnation)
+            SELECT DISTINCT election, token, node_id, incarnation FROM writes w WHERE NOT coalesce((
+                SELECT t.token > w.token
+                    OR (t.token = w.token AND (t.node_id, t.incarnation) <> (w.node_id, w.incarnation))
+                FROM election_terms t WHERE t.election = w.election), false)
+            ORDER BY election
+            {UnlessOlderTerm}
+            RETURNING election),
+        stamped AS (
+            INSERT INTO election_ledger_fence AS s (election, token, node_id, incarnation)
+            SELECT election || '/' || key, sequence, writer, '' FROM writes
+            WHERE election = ANY (ARRAY(SELECT election FROM fence))
+            {UnlessOvertaken}
+            RETURNING election),
+        written AS (
+            INSERT INTO election_ledger (election, key, value, token)
+            SELECT election, key, value, token FROM writes
+            WHERE election || '/' || key = ANY (ARRAY(SELECT election FROM stamped))
+            ON CONFLICT (election, key) DO UPDATE SET value = excluded.value, token = excluded.token)
+        SELECT election, {Durably} FROM fence
+        """;
 
     // An earlier write may commit while this statement waits for the stamp's row, and only a later statement sees its
     // value. The stamp, which is locked by then, shows whether the deletion is neither stale nor overtaken.
@@ -51,12 +87,11 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             INSERT INTO election_log (election, log, entry, token) SELECT $1, $5, $6, $2 FROM fence)
         """ + CommitDurably;
 
-    private const string CommitDurably = """
+    private const string Durably =
+        "CASE WHEN current_setting('synchronous_commit') = 'off' " +
+        "THEN set_config('synchronous_commit', 'local', true) END";
 
-        SELECT count(*), CASE WHEN current_setting('synchronous_commit') = 'off'
-            THEN set_config('synchronous_commit', 'local', true) END
-        FROM fence
-        """;
+    private const string CommitDurably = $" SELECT count(*), {Durably} FROM fence";
 
     // This waits for a write of the previous term that began before the grant. It does not wait for a standby, whose
     // outage must not prevent reads.
@@ -110,6 +145,25 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             () => [Sql.ForTerm(term, Write, Escape(key), stamp.Sequence, stamp.Writer, Escape(value))],
             cancellationToken);
     }
+
+    /// <summary>Writes a group with different keys, and returns the elections whose term was accepted.</summary>
+    public Task<List<string>> WriteGroupAsync(List<GroupedWrite> writes, CancellationToken cancellationToken) =>
+        pool.QueryAsync(
+            () =>
+            [
+                Sql.Command(
+                    WriteGroup,
+                    writes.Column(write => write.Term.Election),
+                    writes.Column(write => write.Term.Token),
+                    writes.Column(write => write.Term.Candidate.NodeId),
+                    writes.Column(write => write.Term.Candidate.Incarnation),
+                    writes.Column(write => Escape(write.Key)),
+                    writes.Column(write => write.Stamp.Sequence),
+                    writes.Column(write => write.Stamp.Writer),
+                    writes.Column(write => Escape(write.Value))),
+            ],
+            row => row.GetString(0),
+            cancellationToken);
 
     public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
     {

@@ -21,7 +21,9 @@ internal static class BillerCommand
         var invariant = CultureInfo.InvariantCulture;
         var plan = new BillingPlan(int.Parse(tenants, invariant), DateTimeOffset.Parse(firstNight, invariant));
         var connection = Environment.GetEnvironmentVariable(ContenderCommand.ConnectionVariable)!;
-        IBiller biller = library == Names.Own ? new OwnBiller(plan, connection) : new QuartzBiller(plan, connection);
+        IBiller biller = library == Names.Quartz
+            ? new QuartzBiller(plan, connection)
+            : new OwnBiller(plan, connection, commitsOnce: library == Names.OwnCommitOnce);
         Console.WriteLine(Done);
 
         // Reading the console blocks a thread, which must not be one of the pool.

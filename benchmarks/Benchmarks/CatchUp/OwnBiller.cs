@@ -8,18 +8,19 @@ using Npgsql;
 
 namespace AspireElection.Benchmarks.CatchUp;
 
-/// <summary>A host of this library with default options. Its table has no index.</summary>
+/// <summary>A host of this library with default options.</summary>
 internal sealed class OwnBiller : IBiller
 {
     private const string Election = "billing", Job = "invoices";
 
     private readonly BillingPlan _plan;
     private readonly NpgsqlDataSource _database;
+    private readonly bool _commitsOnce;
     private readonly IHost _host;
 
-    public OwnBiller(BillingPlan plan, string connection)
+    public OwnBiller(BillingPlan plan, string connection, bool commitsOnce)
     {
-        (_plan, _database) = (plan, NpgsqlDataSource.Create(connection));
+        (_plan, _database, _commitsOnce) = (plan, NpgsqlDataSource.Create(connection), commitsOnce);
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.AddElection(Election).UsePostgres(NpgsqlDataSource.Create(connection)).AddPartitionedJob(
@@ -34,8 +35,7 @@ internal sealed class OwnBiller : IBiller
 
     public async Task PrepareAsync()
     {
-        await using var create = _database.CreateCommand("CREATE TABLE invoices (tenant text, night timestamptz)");
-        await create.ExecuteNonQueryAsync();
+        await Invoices.CreateTableAsync(_database, hasUniqueIndex: !_commitsOnce);
         await StartAsync();
 
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
@@ -68,14 +68,17 @@ internal sealed class OwnBiller : IBiller
             .AllAsync(async (partition, token) => (await map.GetJobStateAsync(partition, token))?.NextRun is not null);
     }
 
-    private async Task BillAsync(JobContext context, CancellationToken cancellationToken) =>
-        await _database.CommitOnceAsync(context, async (transaction, token) =>
-        {
-            await using var insert = transaction.CreateCommand("INSERT INTO invoices VALUES ($1, $2)");
-            insert.Parameters.Add(new NpgsqlParameter<string> { TypedValue = context.Partition!.Key });
-            insert.Parameters.Add(new NpgsqlParameter<DateTimeOffset> { TypedValue = context.Occurrence });
-            await insert.ExecuteNonQueryAsync(token);
-        }, cancellationToken);
+    private Task BillAsync(JobContext context, CancellationToken cancellationToken)
+    {
+        var (tenant, night) = (context.Partition!.Key, context.Occurrence);
+        if (!_commitsOnce)
+            return Invoices.AddAsync(_database.CreateCommand, tenant, night, cancellationToken);
+
+        return _database.CommitOnceAsync(
+            context,
+            (transaction, token) => Invoices.AddAsync(transaction.CreateCommand, tenant, night, token),
+            cancellationToken);
+    }
 }
 
 /// <summary>The calls that read the state of every tenant. The last one makes the job busy.</summary>

@@ -14,10 +14,7 @@ internal sealed class QuartzBiller(BillingPlan plan, string connection) : IBille
     public async Task PrepareAsync()
     {
         _scheduler = await BuildAsync();
-        await using var create = s_database!.CreateCommand(
-            "CREATE TABLE invoices (tenant text, night timestamptz, UNIQUE (tenant, night))");
-        await create.ExecuteNonQueryAsync();
-
+        await Invoices.CreateTableAsync(s_database!, hasUniqueIndex: true);
         var triggers = plan.Tenants.Select(tenant => TriggerBuilder.Create()
             .WithIdentity(tenant)
             .WithCronSchedule($"{plan.TimeFields} * * ?", cron => cron
@@ -55,12 +52,8 @@ internal sealed class QuartzBiller(BillingPlan plan, string connection) : IBille
     {
         public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken)
         {
-            await using var insert =
-                s_database!.CreateCommand("INSERT INTO invoices VALUES ($1, $2) ON CONFLICT DO NOTHING");
-            var night = context.ScheduledFireTimeUtc!.Value;
-            insert.Parameters.Add(new NpgsqlParameter<string> { TypedValue = context.Trigger.Key.Name });
-            insert.Parameters.Add(new NpgsqlParameter<DateTimeOffset> { TypedValue = night });
-            await insert.ExecuteNonQueryAsync(cancellationToken);
+            var (tenant, night) = (context.Trigger.Key.Name, context.ScheduledFireTimeUtc!.Value);
+            await Invoices.AddAsync(s_database!.CreateCommand, tenant, night, cancellationToken);
         }
     }
 }

@@ -8,7 +8,7 @@ internal sealed class CatchUps : IPart
 {
     private const int MaxRounds = 3;
 
-    private static readonly TimeSpan s_preparationTime = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_preparationTime = TimeSpan.FromSeconds(25);
 
     /// <summary>Lets the nodes acquire their partitions and become idle.</summary>
     private static readonly TimeSpan s_settlingTime = TimeSpan.FromSeconds(25);
@@ -25,26 +25,37 @@ internal sealed class CatchUps : IPart
 
     private static async Task CompareAsync(Run run)
     {
-        Dictionary<string, List<double>> times = new() { [Names.Own] = [], [Names.Quartz] = [] };
+        string[] order = [Names.Own, Names.Quartz, Names.OwnCommitOnce];
+        var times = order.ToDictionary(library => library, _ => new List<double>());
         for (var round = 0; round < Math.Min(run.Rounds, MaxRounds); round++)
         {
-            var plan = BillingPlan.After(s_preparationTime, CatchUpTable.Tenants);
-            await using var own = new BillingCluster(Names.Own, plan, await run.Servers.NewDatabaseAsync());
-            await using var quartz = new BillingCluster(Names.Quartz, plan, await run.Servers.NewDatabaseAsync());
-            await Task.WhenAll(own.PrepareAsync(), quartz.PrepareAsync());
-            await Task.Delay(plan.End - DateTimeOffset.UtcNow, run.Stop);
-
-            foreach (var cluster in round % 2 == 0 ? new[] { own, quartz } : [quartz, own])
-            {
-                times[cluster.Library].Add((await cluster.CatchUpAsync(run.Stop)).TotalMilliseconds);
-                await cluster.DisposeAsync();
-                Progress.Show(cluster.Library);
-            }
+            await MeasureRoundAsync(run, order, times);
+            Array.Reverse(order);
         }
 
-        var peer = CatchUpTable.FigureOf(Names.Quartz);
-        run.Add(new Figure(CatchUpTable.FigureOf(Names.Own), "ms", times[Names.Own]) { Peer = peer });
-        run.Add(new Figure(peer, "ms", times[Names.Quartz]));
+        foreach (var (library, values) in times)
+        {
+            var peer = library == Names.Quartz ? null : CatchUpTable.FigureOf(Names.Quartz);
+            run.Add(new Figure(CatchUpTable.FigureOf(library), "ms", values) { Peer = peer });
+        }
+    }
+
+    private static async Task MeasureRoundAsync(Run run, string[] order, Dictionary<string, List<double>> times)
+    {
+        var plan = BillingPlan.After(s_preparationTime, CatchUpTable.Tenants);
+        List<BillingCluster> clusters = [];
+        foreach (var library in order)
+            clusters.Add(new BillingCluster(library, plan, await run.Servers.NewDatabaseAsync()));
+
+        await Task.WhenAll(clusters.Select(cluster => cluster.PrepareAsync()));
+        await Task.Delay(plan.End - DateTimeOffset.UtcNow, run.Stop);
+        foreach (var cluster in clusters)
+        {
+            await using (cluster)
+                times[cluster.Library].Add((await cluster.CatchUpAsync(run.Stop)).TotalMilliseconds);
+
+            Progress.Show(cluster.Library);
+        }
     }
 
     private static async Task TimeCallsAsync(Run run)

@@ -11,20 +11,23 @@ internal sealed class CatchUpTable(Findings findings)
     public const string Method = """
         One process stores a cron schedule for 1,000 tenants and exits. After ten occurrences, three new processes
         start their schedulers. The time ends when PostgreSQL has all 10,000 invoices, so it includes JIT compilation
-        and the distribution of the tenants. Both libraries allow 16 concurrent runs per node, and alternate in order.
+        and the distribution of the tenants. Each library allows 16 concurrent runs per node. Their order alternates.
 
-        - **AspireElection** has default options, `RunEveryOccurrence`, and `CommitOnceAsync` around the `INSERT`.
-          It runs the nights of one tenant in order.
+        - **The job** is one `INSERT … ON CONFLICT DO NOTHING` into a table with a unique index.
+        - **AspireElection** has default options and `RunEveryOccurrence`, so it runs a tenant's nights in order.
+          With **`CommitOnceAsync`** around the statement, the table has no index, and the write is fenced.
         - **Quartz** is clustered, with one trigger per tenant that ignores misfires, and polls every second. Its job
-          requests recovery, and is one `INSERT … ON CONFLICT DO NOTHING` into a table with a unique index.
+          requests recovery.
         - **The calls** are timed on one of three idle nodes that share 4,000 tenants. `RunJobAsync` is called once.
         """;
+
+    private static readonly string[] s_libraries = [Names.Own, Names.OwnCommitOnce, Names.Quartz];
 
     /// <summary>The section of the benchmark page.</summary>
     public string Section => $"""
         ## Catching up after an outage
 
-        {TextTable.Of(["measurement", $"{Names.Own}:", $"{Names.Quartz}:"], Rows)}
+        {TextTable.Of(["measurement", $"{Names.Own}:", "with `CommitOnceAsync`:", $"{Names.Quartz}:"], Rows)}
 
         {findings.Caption([FigureOf(Names.Own)])}
 
@@ -33,10 +36,10 @@ internal sealed class CatchUpTable(Findings findings)
 
     private IEnumerable<string[]> Rows =>
     [
-        ["10 nights of 1,000 tenants", Cell(FigureOf(Names.Own)), Cell(FigureOf(Names.Quartz))],
-        ["invoices per second", RateOf(Names.Own), RateOf(Names.Quartz)],
+        ["10 nights of 1,000 tenants", .. s_libraries.Select(library => Cell(FigureOf(library)))],
+        ["invoices per second", .. s_libraries.Select(RateOf)],
         .. Enum.GetValues<OperatorCall>().Select(string[] (call) =>
-            [$"`{call}` with 4,000 tenants", Cell(FigureOf(call)), string.Empty]),
+            [$"`{call}` with 4,000 tenants", Cell(FigureOf(call)), string.Empty, string.Empty]),
     ];
 
     public static string FigureOf(string library) => Names.Of(Names.Job, library, "catch-up of 1,000 tenants");

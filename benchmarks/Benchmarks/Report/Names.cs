@@ -7,6 +7,7 @@ namespace AspireElection.Benchmarks.Report;
 internal static class Names
 {
     public const string Own = "AspireElection";
+    public const string OwnCommitOnce = "AspireElection + CommitOnceAsync";
     public const string Lock = "DistributedLock";
     public const string MonitoredLock = "DistributedLock + HandleLostToken";
     public const string BareLock = "bare advisory lock";

@@ -1,4 +1,5 @@
 using AspireElection.Conformance;
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Sql;
 using AspireElection.Tests.Faults.Harness;
@@ -30,6 +31,60 @@ public sealed class LedgerTests(PostgresServer server) : StoreTestBase, IClassFi
         await store.AppendAsync(term, "log", "entry", 9, default);
         await server.CrashAsync();
         Assert.Equal(["entry"], await Open(kind: kind).ReadLogAsync(Election, "log", default));
+    }
+
+    [Fact]
+    public async Task Grouped_writes_keep_their_order_and_only_those_of_older_terms_are_refused()
+    {
+        var proxy = DisposeAfterTest(new TcpProxy(server.Port));
+        var (delayed, direct) = (Open($"Port={proxy.Port}"), Open());
+        var write = StoreCapabilities.Of(delayed).WriteGroupedAsync!;
+        var beforeGrant = (await Acquire(direct, CreateCandidacy("node-1"))).Term;
+        await direct.ReleaseAsync(beforeGrant, default);
+        await Acquire(direct, CreateCandidacy("node-2"));
+        var (current, beforeWrite) = (TermOf("current", 1), TermOf("written", 1));
+        await direct.WriteAsync(TermOf("written", 2), "key", "newer", default);
+        await write(current, "key", "first", default);
+
+        proxy.BlackHole();
+        var accepted = Task.WhenAll(
+            write(current, "key", "second", default).AsTask(),
+            write(current, "key", "third\0", default).AsTask(),
+            write(current, "overtaken", "earlier", default).AsTask());
+        Task[] stale =
+            [write(beforeGrant, "key", "", default).AsTask(), write(beforeWrite, "key", "", default).AsTask()];
+        await direct.WriteAsync(current, "overtaken", "later", default);
+        proxy.Heal();
+        await accepted.WaitAsync(WaitTimeout);
+
+        foreach (var refused in stale)
+            await Assert.ThrowsAsync<StaleTermException>(() => refused.WaitAsync(WaitTimeout));
+        var entries = await direct.ReadAsync(current.Election, "", default);
+        Assert.Equal(("third\0", "later"), (entries["key"], entries["overtaken"]));
+        Assert.Equal("newer", (await direct.ReadAsync(beforeWrite.Election, "key", default))["key"]);
+        Assert.Empty(await direct.ReadAsync(Election, "key", default));
+
+        Term TermOf(string suffix, long token) => new($"{Election}-{suffix}", new("node-1", "1"), token);
+    }
+
+    [Fact]
+    public async Task A_canceled_grouped_write_does_not_hold_up_or_cancel_the_others()
+    {
+        var proxy = DisposeAfterTest(new TcpProxy(server.Port));
+        var write = StoreCapabilities.Of(Open($"Port={proxy.Port}")).WriteGroupedAsync!;
+        var term = new Term(Election, new("node-1", "1"), 1);
+        await write(term, "kept", "first", default);
+        using var cancellation = new CancellationTokenSource();
+
+        proxy.BlackHole();
+        var kept = write(term, "kept", "second", default).AsTask();
+        var canceled = write(term, "canceled", "", cancellation.Token).AsTask();
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled.WaitAsync(WaitTimeout));
+        proxy.Heal();
+        await kept.WaitAsync(WaitTimeout);
+
+        Assert.Equal("second", (await Open().ReadAsync(Election, "kept", default))["kept"]);
     }
 
     [Fact]

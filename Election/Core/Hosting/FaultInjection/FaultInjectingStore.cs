@@ -24,6 +24,7 @@ internal sealed class FaultInjectingStore(IElectionStore store, InjectedFaults f
             {
                 ReadValueAsync = ForwardReadValueAsync,
                 ReadValuesAsync = null,
+                WriteGroupedAsync = null,
                 WriteSeparatelyAsync = null,
                 RenewBlocking = InjectFaults(inner.RenewBlocking),
             };

@@ -54,6 +54,12 @@ internal sealed record StoreCapabilities
     public Func<Term, string, string, CancellationToken, ValueTask>? WriteSeparatelyAsync { get; init; }
 
     /// <summary>
+    /// Like <see cref="ILedger.WriteAsync"/>, for a value that many elections write at once. It may share a request
+    /// with theirs, and so must be small and valid. Null unless that is cheaper.
+    /// </summary>
+    public Func<Term, string, string, CancellationToken, ValueTask>? WriteGroupedAsync { get; init; }
+
+    /// <summary>
     /// Reads one ledger value by its election and key, and returns null if it does not exist. It fences like
     /// <see cref="ILedger.ReadAsync"/>. Null unless that is cheaper than reading the key as a prefix.
     /// </summary>

@@ -130,9 +130,11 @@ internal sealed class RecordWriter(
         try
         {
             var ledger = term.Context.Ledger;
-            var writeSeparately = entry.IsFrequent ? StoreCapabilities.Of(ledger).WriteSeparatelyAsync : null;
+            var store = StoreCapabilities.Of(ledger);
+            var writeSeparately = entry.IsFrequent ? store.WriteSeparatelyAsync : null;
+            var write = term.Partition is null ? writeSeparately : store.WriteGroupedAsync;
             using var call = Leadership.Isolate(Leadership.Ended);
-            await (writeSeparately ?? ledger.WriteAsync)(Leadership.Term, key, entry.Value, call.Token);
+            await (write ?? ledger.WriteAsync)(Leadership.Term, key, entry.Value, call.Token);
             return null;
         }
         catch (Exception exception)
