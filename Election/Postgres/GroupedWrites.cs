@@ -37,7 +37,6 @@ internal sealed class GroupedWrites(Func<List<GroupedWrite>, CancellationToken, 
             (wasSending, _isSending) = (_isSending, true);
         }
 
-        // The caller may hold a lock, and is likely to add its other entries meanwhile.
         if (!wasSending)
             _ = DetachedTask.Start(SendAllAsync);
 

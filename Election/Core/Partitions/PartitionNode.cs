@@ -229,16 +229,17 @@ internal sealed class PartitionNode
     /// <summary>
     /// Whether new terms wait for the planner, because no node has listed the keys since an occurrence. A key may have
     /// ended in that outage. The wait is limited, because the planner may be of a release that records no listings.
+    /// While the key source fails, a job that owes its occurrences keeps waiting, because it loses none.
     /// </summary>
     private bool AwaitsListing()
     {
         var schedule = Service.Definition.TracksListings ? Service.Definition.Work.Schedule : null;
-        var unlisted = _ledger is { ListedAt: { } listedAt, Plan.KeyError: null }
-            ? schedule?.NextAfter(listedAt)
-            : null;
+        var unlisted = _ledger.ListedAt is { } listedAt ? schedule?.NextAfter(listedAt) : null;
         var isOutdated = Service.Work.Clock.GetUtcNow() - unlisted > Times.KeyRefreshPeriod + Times.ReportTimeout;
         _outdatedSince = isOutdated && _keyConfirmation is not null ? _outdatedSince ?? Clock.GetTimestamp() : null;
-        return _outdatedSince is { } since && Clock.GetElapsedTime(since) < Times.LeaseDuration + KeySource.TimeLimit;
+        var keepsWaiting = schedule is { OwesOccurrences: true } && _ledger.Plan?.KeyError is not null;
+        return _outdatedSince is { } since &&
+            (keepsWaiting || Clock.GetElapsedTime(since) < Times.LeaseDuration + KeySource.TimeLimit);
     }
 
     /// <summary>This creates the application's job, which must not delay the reports if it blocks.</summary>

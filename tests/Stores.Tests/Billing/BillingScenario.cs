@@ -203,7 +203,7 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
     {
         var now = Now;
         return UntilAsync("every tenant has been billed again", () =>
-            !_calendar.ListActive().Except(_invoices.Where(each => each.Night > now).Select(each => each.Tenant)).Any());
+            _calendar.ListActive().All(tenant => _invoices.Exists(each => each.Tenant == tenant && each.Night > now)));
     }
 
     private async Task UntilAsync(string description, Func<bool> condition)

@@ -128,13 +128,14 @@ internal sealed class KeyPlanner(PartitionService service, Term term, PlanLedger
         if (Cron is null)
             return listing;
 
-        var isExtended = earlier.Ends is not null && !(key.Ends <= earlier.Ends);
+        var endsLater = earlier.Ends is not null && !(key.Ends <= earlier.Ends);
+        var beginsEarlier = earlier.Begins > LastListedAt && !(key.Begins >= earlier.Begins);
         // After a loss of data, a partition without a record would repeat all occurrences since its absence.
         var isForgotten = _applied.Contains(key.Key) || !ledger.IsIntact;
-        var absentAt = isAdded || isExtended ? LastListedAt ?? now : earlier.AbsentAt;
+        var absentAt = isForgotten ? null : earlier.AbsentAt;
         return listing with
         {
-            AbsentAt = isForgotten && !isAdded && !isExtended ? null : Truncate(absentAt),
+            AbsentAt = Truncate(isNew || endsLater || beginsEarlier ? LastListedAt ?? now : absentAt),
             Begins = key.Begins,
             Ends = key.Ends,
         };

@@ -205,6 +205,63 @@ public sealed class KeyTimesTests
         Assert.InRange(runs[^1], ends.AddSeconds(-20), ends.AddSeconds(10));
     });
 
+    [Fact]
+    public void A_leaver_is_not_billed_past_its_end_while_the_key_source_fails_after_an_outage() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = await StartAsync(cluster, runsEveryOccurrence: true, "leaver");
+            job.KeySourceFails = true;
+
+            await job.OutageUntilAsync(5.5, () => job.Keys[0] = new("leaver", Ends: job[2.5]));
+            job.KeySourceFails = false;
+            await cluster.DelayAsync(60);
+
+            Assert.Equal(Nights(0, 2), job.BillsOf("leaver"));
+        });
+
+    [Fact]
+    public void A_beginning_that_is_moved_earlier_in_an_outage_is_billed() => Deployment.Run(async cluster =>
+    {
+        var job = await StartAsync(cluster, runsEveryOccurrence: true, "other");
+        job.Keys.Add(new("tenant", Begins: job[20]));
+        await job.UntilAsync(0.8);
+
+        await job.OutageUntilAsync(5.5, () => job.Keys[1] = new("tenant", Begins: job[2.5]));
+
+        Assert.Equal(Nights(3, 5), job.BillsOf("tenant"));
+    });
+
+    [Fact]
+    public void A_first_key_that_gets_its_owner_late_owes_the_nights_since_the_listing() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Tenants(cluster, "a", "b") { RunsEveryOccurrence = true, MaxPerNode = 1 };
+            await job.StartAsync();
+            await job.UntilAsync(1.5);
+
+            await job.StartAsync();
+            await cluster.DelayAsync(60);
+
+            Assert.All(job.Keys, key => Assert.Equal(Nights(0, 1), job.BillsOf(key.Key)));
+        });
+
+    [Fact]
+    public void A_tenant_that_joins_while_the_job_is_disabled_owes_nothing_of_that_time() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = await StartAsync(cluster, runsEveryOccurrence: true, "other");
+            await cluster.StopAsync(cluster.Replicas[0]);
+            await job.StartAsync($"Jobs:{Name}:Enabled=false");
+            job.Keys.Add(new("tenant", Begins: job[0.7]));
+            await job.UntilAsync(2.5);
+
+            await job.OutageUntilAsync(2.6);
+            await job.UntilAsync(3.5);
+
+            Assert.Equal([0, 3], job.BillsOf("other"));
+            Assert.Equal([3], job.BillsOf("tenant"));
+        });
+
     private static async Task<Tenants> StartAsync(Deployment cluster, bool runsEveryOccurrence, params string[] keys)
     {
         var job = new Tenants(cluster, keys) { RunsEveryOccurrence = runsEveryOccurrence };

@@ -28,6 +28,21 @@ public sealed class OccurrenceSetTests
     }
 
     [Fact]
+    public void An_owed_range_whose_time_zone_is_unknown_is_listed()
+    {
+        var first = new DateTimeOffset(2026, 3, 1, 2, 0, 0, TimeSpan.Zero);
+        var range = new OccurrenceRange(first, "0 2 * * * No/Zone", PastRun.Missed)
+        {
+            Through = first.AddDays(2),
+            More = 2,
+        };
+
+        var backlog = Backlog.None.Owe(range).ListOwedSpans();
+
+        Assert.Equal((0, 3), (backlog.Owed.Count, backlog.Listed.Count));
+    }
+
+    [Fact]
     public void A_years_outage_of_a_job_that_runs_every_second_is_one_range()
     {
         var range = OccurrenceRange.Between(JobSchedule.Cron("* * * * * *"), Start, Start.AddDays(365))!;

@@ -23,6 +23,13 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
     /// <summary>Moves the schedule by that many minutes.</summary>
     public int Shift { get; set; }
 
+    /// <summary>Replaces the hourly schedule.</summary>
+    public string? Expression { get; set; }
+
+    public bool KeySourceFails { get; set; }
+
+    public int? MaxPerNode { get; init; }
+
     public JobRetry Retry { get; set; } = JobRetry.Default;
 
     public double Seconds { get; set; } = 1;
@@ -44,10 +51,11 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
 
     public void Add(ElectionBuilder election)
     {
-        var schedule = JobSchedule.Cron($"{_first.AddMinutes(Shift).Minute} * * * *");
+        var schedule = JobSchedule.Cron(Expression ?? $"{_first.AddMinutes(Shift).Minute} * * * *");
         schedule = RunsEveryOccurrence ? schedule.RunEveryOccurrence() : schedule;
         _ = _isPartitioned
-            ? election.AddPartitionedJob(Name, schedule, (_, _) => ListAsync(), RunAsync, retry: Retry)
+            ? election.AddPartitionedJob(
+                Name, schedule, (_, _) => ListAsync(), RunAsync, options => options.MaxPerNode = MaxPerNode, Retry)
             : election.AddLeaderJob(Name, schedule, RunAsync, Retry);
         election.OnJobFailed((run, _) =>
         {
@@ -57,6 +65,12 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
     }
 
     public Task<Replica> StartAsync(string setting = "WarmUp=false") => cluster.StartAsync(Add, setting);
+
+    public async Task RollAsync()
+    {
+        await cluster.RollAsync(Add);
+        await cluster.DelayAsync(30);
+    }
 
     public Task UntilAsync(double night) => cluster.DelayAsync((this[night] - cluster.Now).TotalSeconds);
 
@@ -87,7 +101,9 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
 
     public double NightOf(DateTimeOffset time) => (time - _first).TotalHours;
 
-    private Task<IEnumerable<PartitionKey>> ListAsync() => Task.FromResult<IEnumerable<PartitionKey>>([.. Keys]);
+    private Task<IEnumerable<PartitionKey>> ListAsync() => KeySourceFails
+        ? throw new IOException("The database is starting.")
+        : Task.FromResult<IEnumerable<PartitionKey>>([.. Keys]);
 
     private async Task RunAsync(JobContext context, CancellationToken token)
     {

@@ -88,6 +88,14 @@ internal sealed record Backlog
         Owed.Between(DateTimeOffset.MinValue, through).Ranges.Aggregate(this, (backlog, range) =>
             backlog.List(range with { Outcome = outcome ?? range.Outcome }));
 
+    /// <summary>Lists the owed ranges that cannot run, because this node lacks their time zone.</summary>
+    public Backlog ListOwedSpans()
+    {
+        var spans = Owed.Ranges.Where(range => range.IsSpan).ToList();
+        var listed = spans.Aggregate(Listed, (set, span) => set.Add(span with { RepeatAt = null }));
+        return spans.Count == 0 ? this : With(listed, new([.. Owed.Ranges.Except(spans)]));
+    }
+
     public Backlog ChangeOwed(Func<OccurrenceRange, OccurrenceRange> change) => With(Listed, Owed.Change(change));
 
     /// <summary>Returns the smallest form that still counts every occurrence.</summary>

@@ -9,8 +9,8 @@ internal sealed record KeyListing
     public DateTimeOffset? ListedSince { get; init; }
 
     /// <summary>
-    /// The last listing that lacked the key, or had an earlier end. It is forgotten after an owner has applied it,
-    /// so that a later loss of the partition's record repeats nothing.
+    /// The last listing that lacked the key or had narrower times, or else the first listing. It is forgotten after an
+    /// owner has applied it, so that a later loss of the partition's record repeats nothing.
     /// </summary>
     public DateTimeOffset? AbsentAt { get; init; }
 

@@ -11,4 +11,7 @@ internal sealed record ScheduleEdit(DateTimeOffset LastDue, bool WasDaily, DateT
     [JsonIgnore]
     public bool IsPlausible =>
         JobState.NullIfImplausible(LastDue) is not null && JobState.NullIfImplausible(First) is not null;
+
+    /// <summary>Whether <see cref="LastDue"/> is the latest occurrence at a time.</summary>
+    public bool IsInEffectAt(DateTimeOffset time) => LastDue <= time && time < First;
 }

@@ -115,7 +115,7 @@ internal static partial class JobRules
         }
 
         plan = plan with { Requests = requests };
-        return plan.Control.IsDisabled ? RefuseRequests(plan) : plan;
+        return plan.Control.IsDisabled || !HasHadOccurrence(plan, now) ? RefuseRequests(plan) : plan;
     }
 
     private static bool HasUnfinishedOccurrence(JobPlan plan, Moment now) =>

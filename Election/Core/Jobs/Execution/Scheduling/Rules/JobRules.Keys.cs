@@ -15,6 +15,11 @@ internal static partial class JobRules
             return plan;
 
         var after = plan.Scheduled?.Wall.AddTicks(-1) ?? FindLastAbsence(plan, listing, now);
+        // The position of a key that has not begun is at its beginning, which may have moved to an earlier time.
+        var hasBegun = plan is not { LastScheduledTime: null, LastDone: null, Current: null, Backlog.IsEmpty: true };
+        if (!hasBegun && listing.AbsentAt < after)
+            after = listing.AbsentAt.Value;
+
         plan = MoveSchedule(plan with { Schedule = schedule }, schedule.NextAfter(after), now);
         return isChanged ? DropOutsideLifetime(plan) : plan;
     }
@@ -27,6 +32,17 @@ internal static partial class JobRules
 
         DateTimeOffset?[] times = [absentAt, plan.Schedule.Ends?.AddTicks(-1), plan.LastScheduledTime];
         return times.Max()!.Value;
+    }
+
+    /// <summary>An extra run repeats the key's latest occurrence, so there must be one.</summary>
+    private static bool HasHadOccurrence(JobPlan plan, Moment now)
+    {
+        if (plan.Schedule.Begins is not { } begins)
+            return true;
+
+        return FindEditInEffect(plan, now.Wall) is { } edit
+            ? edit.LastDue >= begins
+            : plan.Schedule.NextAfter(begins.AddTicks(-1)) <= now.Wall;
     }
 
     private static JobPlan DropOutsideLifetime(JobPlan plan)
@@ -46,12 +62,29 @@ internal static partial class JobRules
     /// Lists what has come due while the key may not have existed. A key with a beginning has existed since the last
     /// listing without it. A periodic job runs as for a new key.
     /// </summary>
-    private static JobPlan PassOverUnlisted(JobPlan plan, KeyListing? listing, Moment now)
+    private static JobPlan PassOverUnlisted(JobPlan plan, Commands commands, Moment now)
     {
-        if (listing?.ListedSince is not { } listedSince || listedSince - now.Wall > Moment.MaxClockSkew)
+        if (commands.Listing is not { ListedSince: { } listedSince } listing ||
+            listedSince - now.Wall > Moment.MaxClockSkew)
+        {
             return plan;
+        }
 
         var listedAt = listedSince < now.Wall ? listedSince : now.Wall;
+        // No node lists the keys of a job that is disabled, and nothing that comes due meanwhile is expected.
+        if (plan.Schedule.IsCron && commands.Disabling is { IsPaused: false, Previous.At: var disabledAt } enabling &&
+            disabledAt < listedAt && enabling.At <= now.Wall + Moment.MaxClockSkew)
+        {
+            plan = PassOverUnlisted(plan, listing, disabledAt, now);
+            if (plan.Scheduled?.Wall <= enabling.At)
+                plan = MoveSchedule(plan, plan.Schedule.NextAfter(enabling.At), now);
+        }
+
+        return PassOverUnlisted(plan, listing, listedAt, now);
+    }
+
+    private static JobPlan PassOverUnlisted(JobPlan plan, KeyListing listing, DateTimeOffset listedAt, Moment now)
+    {
         var end = listing.Begins is not null && listing.AbsentAt < listedAt ? listing.AbsentAt.Value : listedAt;
         if (!plan.Schedule.IsRunOnce && plan.Scheduled?.Wall is { } first && first < end)
         {

@@ -36,7 +36,7 @@ internal static partial class JobRules
             plan = SetOwing(plan, commands.Listing?.OwedSince ?? now.Wall);
 
         plan = OnKindChanged(plan with { Backlog = plan.Backlog with { IsRemoved = false } }, commands.OtherKind, now);
-        plan = PassOverUnlisted(ApplyListing(plan, commands.Listing, now), commands.Listing, now);
+        plan = PassOverUnlisted(ApplyListing(plan, commands.Listing, now), commands, now);
 
         var storedPosition = plan.Scheduled;
         if (previous is not null)

@@ -139,6 +139,10 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
         return Current is { Cause: RunCause.Schedule } current ? current.Time : null;
     }
 
+    /// <summary>Returns the last occurrence of the previous schedule, unless the edited one has been due.</summary>
+    public DateTimeOffset? FindLastDueBeforeEdit(DateTimeOffset now) =>
+        Plan.Edit is { } edit && edit.IsInEffectAt(now) ? edit.LastDue : null;
+
     /// <summary>Whether the job or partition may still run a retry that is stored.</summary>
     public bool Awaits(RunRequest retry, DateTimeOffset now)
     {

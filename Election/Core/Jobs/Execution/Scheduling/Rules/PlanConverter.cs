@@ -96,7 +96,8 @@ internal static class PlanConverter
 
     /// <summary>The clock that wrote the time of an attempt may have been ahead.</summary>
     private static Backlog LoadBacklog(Backlog stored, JobRetry policy, Moment now) =>
-        stored.ChangeOwed(range => range with { RepeatAt = now.At(range.RepeatAt, policy.MaxDelay)?.Wall });
+        stored.ListOwedSpans()
+            .ChangeOwed(range => range with { RepeatAt = now.At(range.RepeatAt, policy.MaxDelay)?.Wall });
 
     private static SavedRun Save(JobRun run) => new(run.Id, run.Time)
     {

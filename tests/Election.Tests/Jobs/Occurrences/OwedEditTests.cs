@@ -1,0 +1,54 @@
+using AspireElection.Tests.Jobs.Ordinary;
+using static AspireElection.Tests.Jobs.Occurrences.Tenants;
+
+namespace AspireElection.Tests.Jobs.Occurrences;
+
+/// <summary>Edits the schedule of a daily job that runs every occurrence.</summary>
+public sealed class OwedEditTests
+{
+    [Fact]
+    public void A_date_is_billed_once_if_both_of_its_occurrences_have_failed() => Deployment.Run(async cluster =>
+    {
+        var job = await StartAsync(cluster);
+        job.Fails = (_, _) => true;
+        await job.UntilAsync(0.4);
+        job.Expression = DailyAt(job[1]);
+        await job.RollAsync();
+        await job.UntilAsync(1.1);
+
+        job.Fails = (_, night) => night == 1 && job.Bills.Count == 0;
+        await job.UntilAsync(1.5);
+
+        Assert.Equal([0], job.BillsOf("other"));
+        Assert.True(await job.StateAsync() is { UnfinishedCount: 0, OwedCount: 0 });
+    });
+
+    [Fact]
+    public void Run_now_omits_a_tenant_that_has_only_an_occurrence_which_the_edit_implies() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = await StartAsync(cluster);
+            job.Keys.Add(new("late", Begins: job[0.5]));
+            await job.UntilAsync(2.2);
+            job.Expression = null;
+            await job.RollAsync();
+
+            var selection = await job.Node.RunJobAsync(Name);
+            await job.Node.RunPartitionAsync(Name, "late");
+            await cluster.DelayAsync(60);
+
+            Assert.Equal(["late"], selection.OmittedKeys);
+            Assert.Empty(job.BillsOf("late"));
+        });
+
+    private static async Task<Tenants> StartAsync(Deployment cluster)
+    {
+        var job = new Tenants(cluster, "other") { RunsEveryOccurrence = true };
+        job.Expression = DailyAt(job[0]);
+        Assert.Equal(job[0].Date, job[1].Date);
+        await job.StartAsync();
+        return job;
+    }
+
+    private static string DailyAt(DateTimeOffset time) => $"{time.Minute} {time.Hour} * * *";
+}
