@@ -208,7 +208,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         Work.Operator.SetPausedAsync(job, isPaused: false, user: null, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<RunSelection> RunJobAsync(string job, CancellationToken cancellationToken = default) =>
+    public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
         Work.RequestRunAsync(job, cancellationToken);
 
     /// <inheritdoc/>
@@ -225,9 +225,16 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         Work.Operator.RetryAsync(job, scheduledTime, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<RunSelection> RunOccurrenceAsync(
+    public Task RunOccurrenceAsync(
         string job, DateTimeOffset scheduledTime, string? key = null, CancellationToken cancellationToken = default) =>
         Work.Operator.BackfillAsync(job, scheduledTime, key, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<RunSelection> RunAllPartitionsAsync(
+        string job, DateTimeOffset? scheduledTime = null, CancellationToken cancellationToken = default) =>
+        scheduledTime is { } time
+            ? Work.Operator.BackfillAsync(job, time, key: null, cancellationToken)
+            : Work.RequestRunAsync(job, cancellationToken);
 
     /// <inheritdoc/>
     public Task<bool> DismissOccurrenceAsync(

@@ -62,7 +62,6 @@ public partial interface ILeaderElection
     /// <param name="scheduledTime">An occurrence of the job's current schedule, in any offset.</param>
     /// <param name="key">The key of the only partition to run, or null for the whole job.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <returns>The keys that were omitted.</returns>
     /// <exception cref="ArgumentException">
     /// The job or key is unknown, the job has no cron schedule, or the time is not one of its past occurrences.
     /// </exception>
@@ -72,8 +71,19 @@ public partial interface ILeaderElection
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.
     /// </exception>
-    Task<RunSelection> RunOccurrenceAsync(
+    Task RunOccurrenceAsync(
         string job, DateTimeOffset scheduledTime, string? key = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Does what <see cref="RunJobAsync"/> does or, with a time, <see cref="RunOccurrenceAsync"/>, and returns the keys
+    /// of a partitioned cron job that it has omitted.
+    /// </summary>
+    /// <param name="job">The name of the job.</param>
+    /// <param name="scheduledTime">A past occurrence of the job's current schedule, or null to run it now.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
+    /// <inheritdoc cref="RunOccurrenceAsync" path="/exception"/>
+    Task<RunSelection> RunAllPartitionsAsync(
+        string job, DateTimeOffset? scheduledTime = null, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Removes an occurrence from a cron job's <see cref="JobState.UnfinishedRuns"/> without running it. The job's

@@ -228,7 +228,6 @@ public partial interface ILeaderElection
     /// </remarks>
     /// <param name="job">The name of the job or hosted service.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <returns>The keys that were omitted.</returns>
     /// <exception cref="ArgumentException">Neither this node nor the store knows a job with that name.</exception>
     /// <exception cref="InvalidOperationException">
     /// The job is disabled, is a service that is paused or already running, or is <c>migrations</c> and this node does
@@ -237,7 +236,7 @@ public partial interface ILeaderElection
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.
     /// </exception>
-    Task<RunSelection> RunJobAsync(string job, CancellationToken cancellationToken = default);
+    Task RunJobAsync(string job, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Requests one run of a partitioned job for one key, regardless of its schedule and even if it is paused. Any node

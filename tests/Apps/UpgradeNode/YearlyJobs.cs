@@ -9,8 +9,7 @@ internal static class YearlyJobs
     public const string Flag = "--yearly";
     public const string LeaderJob = "yearly";
     public const string PartitionedJob = "yearly-per-key";
-
-    /// <summary>The runs of this year and all earlier ones fail.</summary>
+    public const string FailingJob = "yearly-failing";
     public const int FailingYear = 2001;
 
     public static void AddTo(ElectionBuilder election)
@@ -18,6 +17,7 @@ internal static class YearlyJobs
         var yearly = JobSchedule.Cron("0 0 1 1 *");
         election
             .AddLeaderJob(LeaderJob, yearly, PrintRunOf(LeaderJob))
+            .AddLeaderJob(FailingJob, yearly, (_, _) => Task.FromException(new IOException("No route.")))
             .AddPartitionedJob(
                 PartitionedJob,
                 yearly,
@@ -33,6 +33,6 @@ internal static class YearlyJobs
     {
         var year = context.ScheduledTime.Year;
         new NodeEvent(NodeEventKind.JobRan, job, context.Term, $"{context.Partition?.Key} {year}").Print();
-        return year <= FailingYear ? throw new IOException("No route.") : Task.CompletedTask;
+        return year == FailingYear ? throw new IOException("No route.") : Task.CompletedTask;
     };
 }

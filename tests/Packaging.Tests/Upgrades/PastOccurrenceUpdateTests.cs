@@ -11,19 +11,19 @@ public sealed class PastOccurrenceUpdateTests
     [Fact]
     public async Task No_unfinished_run_is_lost_or_listed_again_while_the_previous_release_leads()
     {
-        const string Job = YearlyJobs.LeaderJob;
+        const string Job = YearlyJobs.FailingJob;
         var earlier = await NodeBuild.OfPreviousReleaseAsync();
         await using var cluster = new MixedCluster("redis");
         await cluster.StartAsync(NodeBuild.Current, count: 0);
         var worker = cluster.Start(NodeBuild.Current, YearlyJobs.Flag);
         List<int> unfinished = [];
-        foreach (var year in Enumerable.Range(1976, 24))
+        foreach (var year in Enumerable.Range(2001, 24))
             await FailAsync(year);
 
         await ReplaceWorkerAsync(earlier);
-        await FailAsync(2000);
-        await worker.SendAsync($"dismiss {Job} 1990");
-        unfinished.Remove(1990);
+        await FailAsync(2025);
+        await worker.SendAsync($"dismiss {Job} 2015");
+        unfinished.Remove(2015);
         await cluster.UntilAllListAsync(Job, [.. unfinished.TakeLast(19)]);
 
         await ReplaceWorkerAsync(NodeBuild.Current);

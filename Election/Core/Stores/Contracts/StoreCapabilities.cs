@@ -54,8 +54,8 @@ internal sealed record StoreCapabilities
     public Func<Term, string, string, CancellationToken, ValueTask>? WriteSeparatelyAsync { get; init; }
 
     /// <summary>
-    /// Like <see cref="ILedger.WriteAsync"/>, for a value that many elections write at once. It may share a request
-    /// with theirs, and so must be small and valid. Null unless that is cheaper.
+    /// Like <see cref="ILedger.WriteAsync"/>, for a value that many elections write concurrently. It may share a
+    /// request with theirs, and so must be small and valid. Null unless that is cheaper.
     /// </summary>
     public Func<Term, string, string, CancellationToken, ValueTask>? WriteGroupedAsync { get; init; }
 

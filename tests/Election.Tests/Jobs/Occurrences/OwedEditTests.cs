@@ -33,7 +33,7 @@ public sealed class OwedEditTests
             job.Expression = null;
             await job.RollAsync();
 
-            var selection = await job.Node.RunJobAsync(Name);
+            var selection = await job.Node.RunAllPartitionsAsync(Name);
             await job.Node.RunPartitionAsync(Name, "late");
             await cluster.DelayAsync(60);
 

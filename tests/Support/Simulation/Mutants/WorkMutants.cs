@@ -60,10 +60,7 @@ internal static class WorkMutants
             new Edit(Closing, "run.Time > plan.Backlog.OwedSince", "run.Time < plan.Backlog.OwedSince")),
         new(
             new("a new key begins when it is listed", "a tenant that signs up during an outage is not billed",
-                new Edit(
-                    "Core/Jobs/Execution/Scheduling/Rules/JobRules.Keys.cs",
-                    "absentAt || absentAt > now.Wall",
-                    "absentAt || absentAt < now.Wall")),
+                new Edit("Core/Partitions/Planning/KeyPlanner.cs", "? LastListedAt ?? now :", "? now :")),
             TestClass.LongWorkHistoriesTests,
             "Many_histories_of_cron_jobs_account_for_every_occurrence"),
         InSearch("a failed retry stays in the queue", "a retry is attempted without end",
