@@ -34,7 +34,8 @@ internal sealed partial class JobOperator
                 nameof(scheduledTime));
         }
 
-        var (selected, selection) = key is null ? listed.Select(scheduledTime) : ([key], RunSelection.All);
+        var (selected, selection) =
+            key is null ? listed.Select(scheduledTime, observed) : ([key], RunSelection.All);
 
         // A key that is not planned yet has served nothing.
         var commandsFor = earlier.For(job);

@@ -256,7 +256,7 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
 
         var schedule = ListCronSchedules(job, observed).FirstOrDefault();
         var lastDue = observed.Max(each => each.FindLastDueBeforeEdit(now)) ?? schedule?.LatestOccurrence(now);
-        var (keys, selection) = listed.Select(lastDue);
+        var (keys, selection) = listed.Select(lastDue, observed);
         var selected = keys.ToHashSet();
         var unfinished = observed.Where(each => selected.Contains(each.Commands.Key!))
             .Select(each => (Key: each.Commands.Key!, Time: each.FindUnfinishedOccurrence(now)))

@@ -262,6 +262,24 @@ public sealed class KeyTimesTests
             Assert.Equal([3], job.BillsOf("tenant"));
         });
 
+    [Fact]
+    public void A_key_that_a_faulty_listing_has_dropped_is_not_omitted_afterwards() => Deployment.Run(async cluster =>
+    {
+        var job = await StartAsync(cluster, runsEveryOccurrence: false, "north", "south");
+        job.Keys.RemoveAt(1);
+        await job.UntilAsync(1.2);
+        job.Keys.Add(new("south"));
+        await job.UntilAsync(1.3);
+
+        Assert.Empty((await job.Node.RunAllPartitionsAsync(Name)).OmittedKeys);
+        await cluster.DelayAsync(30);
+        Assert.Empty((await job.Node.RunAllPartitionsAsync(Name, job[0])).OmittedKeys);
+        await cluster.DelayAsync(30);
+
+        Assert.Equal([0, 1, 0], job.BillsOf("north"));
+        Assert.Equal([0, 1, 0], job.BillsOf("south"));
+    });
+
     private static async Task<Tenants> StartAsync(Deployment cluster, bool runsEveryOccurrence, params string[] keys)
     {
         var job = new Tenants(cluster, keys) { RunsEveryOccurrence = runsEveryOccurrence };

@@ -55,6 +55,10 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? LastDone { get; init => field = JobState.NullIfImplausible(value); }
 
+    /// <inheritdoc cref="JobPlan.FirstListedAt"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? FirstListedAt { get; init; }
+
     /// <inheritdoc cref="JobPlan.Edit"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ScheduleEdit? Edit { get; init => field = value is { IsPlausible: true } ? value : null; }

@@ -34,6 +34,12 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>The latest cron occurrence that has succeeded.</summary>
     public DateTimeOffset? LastDone { get; init; }
 
+    /// <summary>
+    /// When a cron job's key was first listed, even if it has left and returned since. It is the Unix epoch for a key
+    /// of the job's first listing, and null without a key source.
+    /// </summary>
+    public DateTimeOffset? FirstListedAt { get; init; }
+
     /// <summary>The last edit from one cron schedule to another, or null.</summary>
     public ScheduleEdit? Edit { get; init; }
 

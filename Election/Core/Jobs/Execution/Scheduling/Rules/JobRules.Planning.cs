@@ -35,6 +35,9 @@ internal static partial class JobRules
         if (isNew)
             plan = SetOwing(plan, commands.Listing?.OwedSince ?? now.Wall);
 
+        if (schedule.IsCron && commands.Listing is { } listing && plan.FirstListedAt is null)
+            plan = plan with { FirstListedAt = listing.ListedSince ?? DateTimeOffset.UnixEpoch };
+
         plan = OnKindChanged(plan with { Backlog = plan.Backlog with { IsRemoved = false } }, commands.OtherKind, now);
         plan = PassOverUnlisted(ApplyListing(plan, commands.Listing, now), commands, now);
 

@@ -30,6 +30,9 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     public IEnumerable<RunRequest> WaitingDismissals =>
         Commands.Dismissals?.ListAfter(Record.ServedDismissal, Commands.Key) ?? [];
 
+    /// <inheritdoc cref="JobPlan.FirstListedAt"/>
+    public DateTimeOffset? FirstListedAt => Plan.FirstListedAt;
+
     private SavedPlan Plan { get; } = Record.State?.Plan ?? new SavedPlan();
 
     /// <summary>The latest run as the rules would load it, unless it is done.</summary>

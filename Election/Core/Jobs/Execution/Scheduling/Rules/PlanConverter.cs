@@ -12,6 +12,7 @@ internal static class PlanConverter
         Current = plan.Current is { } run ? Save(run) : null,
         RepeatAt = plan.Current?.RepeatAt?.Wall,
         LastDone = plan.LastDone,
+        FirstListedAt = plan.FirstListedAt,
         Edit = plan.Edit,
         StartedRequest = plan.Requests.Started,
         KeyRequest = plan.Requests.StartedForKey,
@@ -73,6 +74,7 @@ internal static class PlanConverter
             LastRun = past.LastRun,
             LastScheduledTime = past.LastScheduledTime,
             LastDone = schedule.IsCron ? FindLastDone(past, schedule) : null,
+            FirstListedAt = saved.FirstListedAt,
             Edit = schedule.IsCron ? saved.Edit : null,
         };
     }
