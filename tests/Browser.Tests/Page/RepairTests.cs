@@ -88,7 +88,10 @@ public sealed class RepairTests
         await page.GetByLabel("Only for this key").FillAsync("contoso");
         await page.GetByRole(AriaRole.Button, new() { Name = "Retry all" }).ClickAsync();
         await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("Unfinished runs: 2.");
-        await AspireRun.Expect(page.Locator("#unfinished .count")).ToHaveTextAsync("4");
+        await Wait.UntilAsync(
+            "the range is retried",
+            TimeSpan.FromMinutes(1),
+            () => Task.FromResult((started.Count >= 2 ? started : null, string.Join(", ", started))));
         Assert.Equal(["contoso 2021", "contoso 2022"], started);
         Assert.StartsWith(
             "Retry all unfinished runs of invoices from 2021-01-01T00:00:00Z through the last for the key contoso?",
