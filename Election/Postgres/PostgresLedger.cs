@@ -111,6 +111,10 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
         "SELECT election, key, value FROM election_ledger WHERE election = ANY($1) AND key = ANY($2)";
     private const string ReadLog = "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position";
 
+    private const int MaxGroupSize = 64;
+
+    private WriteBatcher? _groups;
+
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken) =>
         (await pool.QueryAsync(
@@ -146,24 +150,12 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             cancellationToken);
     }
 
-    /// <summary>Writes a group with different keys, and returns the elections whose term was accepted.</summary>
-    public Task<List<string>> WriteGroupAsync(List<GroupedWrite> writes, CancellationToken cancellationToken) =>
-        pool.QueryAsync(
-            () =>
-            [
-                Sql.Command(
-                    WriteGroup,
-                    writes.Column(write => write.Term.Election),
-                    writes.Column(write => write.Term.Token),
-                    writes.Column(write => write.Term.Candidate.NodeId),
-                    writes.Column(write => write.Term.Candidate.Incarnation),
-                    writes.Column(write => Escape(write.Key)),
-                    writes.Column(write => write.Stamp.Sequence),
-                    writes.Column(write => write.Stamp.Writer),
-                    writes.Column(write => Escape(write.Value))),
-            ],
-            row => row.GetString(0),
-            cancellationToken);
+    /// <summary>Busy partitions share the round trip, the planning and the commit of their writes.</summary>
+    public ValueTask WriteGroupedAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        var groups = LazyInitializer.EnsureInitialized(ref _groups, () => new(WriteGroupAsync) { CanJoin = CanJoin });
+        return new(groups.WriteAsync(LedgerWrite.Set(term, key, value), cancellationToken));
+    }
 
     public ValueTask DeleteAsync(Term term, string key, CancellationToken cancellationToken)
     {
@@ -206,6 +198,31 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
 
     private static string Unescape(string text) =>
         text.Replace("\uFFFF0", "\0", StringComparison.Ordinal).Replace("\uFFFF1", "\uFFFF", StringComparison.Ordinal);
+
+    /// <summary>One statement cannot change a row twice.</summary>
+    private static bool CanJoin(IReadOnlyList<LedgerWrite> group, LedgerWrite write) =>
+        group.Count < MaxGroupSize && !group.Any(other =>
+            other.Term.Election == write.Term.Election && (other.Target == write.Target || other.Term != write.Term));
+
+    private async Task WriteGroupAsync(IReadOnlyList<LedgerWrite> writes, CancellationToken cancellationToken)
+    {
+        var stamps = writes.Select(write => WriteStamp.Next(write.Term)).ToList();
+        object[] columns =
+        [
+            writes.Column(write => write.Term.Election),
+            writes.Column(write => write.Term.Token),
+            writes.Column(write => write.Term.Candidate.NodeId),
+            writes.Column(write => write.Term.Candidate.Incarnation),
+            writes.Column(write => Escape(write.Target.Name)),
+            stamps.Column(stamp => stamp.Sequence),
+            stamps.Column(stamp => stamp.Writer),
+            writes.Column(write => Escape(write.Value)),
+        ];
+        var accepted =
+            await pool.QueryAsync(() => [Sql.Command(WriteGroup, columns)], row => row.GetString(0), cancellationToken);
+        foreach (var stale in writes.Where(write => !accepted.Contains(write.Term.Election)))
+            stale.Outcome.TrySetException(new StaleTermException(stale.Term));
+    }
 
     private async ValueTask RunFencedAsync(
         Term term, Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken)

@@ -1,9 +1,5 @@
-using System.Collections.Concurrent;
 using System.Data;
 using System.Data.Common;
-using System.Transactions;
-using AspireElection.Stores.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace AspireElection.Fencing;
 
@@ -16,28 +12,10 @@ internal sealed class AmbientIdleLimit(string statement)
 {
     private const string AbortedTransaction = "25P02";
 
-    private static readonly ConcurrentDictionary<Transaction, AmbientIdleLimit> Active = [];
-
     /// <summary>The connection that has stayed open since it set the timeout, or null.</summary>
     private DbConnection? _limited;
 
-    public static void Keep(Transaction transaction, string statement)
-    {
-        Active[transaction] = new(statement);
-        transaction.TransactionCompleted += (_, _) => Active.TryRemove(transaction, out var _);
-    }
-
-    public static void OnExecuting(CommandEventData data)
-    {
-        if (Active.IsEmpty || data.Context is not { } context || !Providers.IsPostgres(context.Database))
-            return;
-
-        var transaction = ContextFence.GetSystemTransaction(context.Database);
-        if (transaction is not null && Active.TryGetValue(transaction, out var limit))
-            limit.Restore(data.Connection);
-    }
-
-    private void Restore(DbConnection connection)
+    public void Restore(DbConnection connection)
     {
         if (connection == _limited)
             return;

@@ -1,8 +1,6 @@
-using System.Collections.Concurrent;
 using System.Data;
 using System.Data.Common;
 using System.Transactions;
-using Microsoft.EntityFrameworkCore;
 
 namespace AspireElection.Fencing;
 
@@ -13,27 +11,23 @@ namespace AspireElection.Fencing;
 internal sealed class AmbientTransactionCheck(Transaction transaction, DbConnection connection)
     : IEnlistmentNotification
 {
-    /// <summary>The fenced transactions in which nothing has failed. Their commits need no check.</summary>
-    private static readonly ConcurrentDictionary<Transaction, AmbientTransactionCheck> Unfailed = [];
-
     /// <summary>The context is usually disposed before the commit, and a copy gets the transaction's session.</summary>
     private readonly DbConnection? _copy = (connection as ICloneable)?.Clone() as DbConnection;
+    private bool _isEnlisted;
 
-    public static void Watch(Transaction transaction, DbConnection connection)
+    /// <summary>Called after a statement has failed. Without a failure, the commit needs no check.</summary>
+    public void Enlist()
     {
-        // The caller's instance may belong to an inner scope, which disposes it.
-        if (Unfailed.TryAdd(transaction, new(transaction.Clone(), connection)))
-            transaction.TransactionCompleted += (_, _) => Unfailed.TryRemove(transaction, out var _);
-    }
-
-    public static void OnError(DbContext? context)
-    {
-        if (Unfailed.IsEmpty || context is null)
-            return;
-
-        var failed = ContextFence.GetSystemTransaction(context.Database);
-        if (failed is not null && Unfailed.TryRemove(failed, out var check))
-            check.Enlist();
+        try
+        {
+            // An ordinary enlistment would make Npgsql commit in two phases, which is off by default.
+            if (!Interlocked.Exchange(ref _isEnlisted, true))
+                transaction.EnlistVolatile(this, EnlistmentOptions.EnlistDuringPrepareRequired);
+        }
+        catch (TransactionException)
+        {
+            // The transaction has been aborted, so its commit throws anyway.
+        }
     }
 
     public void Prepare(PreparingEnlistment preparingEnlistment)
@@ -54,19 +48,6 @@ internal sealed class AmbientTransactionCheck(Transaction transaction, DbConnect
     public void Rollback(Enlistment enlistment) => enlistment.Done();
 
     public void InDoubt(Enlistment enlistment) => enlistment.Done();
-
-    /// <summary>An ordinary enlistment would make Npgsql commit in two phases, which is off by default.</summary>
-    private void Enlist()
-    {
-        try
-        {
-            transaction.EnlistVolatile(this, EnlistmentOptions.EnlistDuringPrepareRequired);
-        }
-        catch (TransactionException)
-        {
-            // The transaction has been aborted, so its commit throws anyway.
-        }
-    }
 
     private void Check()
     {

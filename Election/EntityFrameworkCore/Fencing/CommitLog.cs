@@ -1,5 +1,4 @@
 using System.Data.Common;
-using AspireElection.Stores.Sql;
 
 namespace AspireElection.Fencing;
 
@@ -17,17 +16,15 @@ internal sealed class CommitLog
 
     private const int IdLength = 16;
 
-    private readonly DbTransaction _transaction;
-    private readonly Dialect _dialect;
-    private readonly TableName _table;
+    private readonly FenceTable _fence;
+    private readonly DbTransaction? _transaction;
     private readonly string _key;
     private string[]? _ids;
 
-    private CommitLog(DbTransaction transaction, string election, SqlFenceOptions options)
+    private CommitLog(FenceTable fence, DbTransaction? transaction, string election)
     {
+        _fence = fence;
         _transaction = transaction;
-        _dialect = Dialect.Of(transaction.Connection!, options.Dialect, nameof(SqlFenceOptions));
-        _table = _dialect.Name(options.Schema, options.Table);
         // No election has a slash in its name.
         _key = $"{election}/commits";
     }
@@ -38,10 +35,10 @@ internal sealed class CommitLog
     public static string CreateId() => Guid.NewGuid().ToString("N")[^IdLength..];
 
     public static async Task<CommitLog> ReadAsync(
-        DbTransaction transaction, string election, SqlFenceOptions options, CancellationToken cancellationToken)
+        FenceTable fence, DbTransaction? transaction, string election, CancellationToken cancellationToken)
     {
-        var log = new CommitLog(transaction, election, options);
-        await using var command = log.CreateCommand($"SELECT token, node_id FROM {log._table} WHERE election = @p0");
+        var log = new CommitLog(fence, transaction, election);
+        await using var command = log.CreateCommand($"SELECT token, node_id FROM {fence.Name} WHERE election = @p0");
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
         if (await row.ReadAsync(cancellationToken))
             (log.Count, log._ids) = (row.GetInt64(0), row.GetString(1).Split(' '));
@@ -64,12 +61,13 @@ internal sealed class CommitLog
     {
         if (_ids is null)
         {
-            await using var insert = CreateCommand(_dialect.InsertFence(_table));
+            var sql = _fence.Dialect.InsertFenceWithoutLock(_fence.Name) ?? _fence.Dialect.InsertFence(_fence.Name);
+            await using var insert = CreateCommand(sql);
             await insert.ExecuteNonQueryAsync(cancellationToken);
         }
 
         await using var update = CreateCommand(
-            $"UPDATE {_table} SET token = @p1, node_id = @p2 WHERE election = @p0",
+            $"UPDATE {_fence.Name} SET token = @p1, node_id = @p2 WHERE election = @p0",
             Count + 1,
             string.Join(' ', (_ids ?? []).Prepend(id).Take(Capacity)));
         await update.ExecuteNonQueryAsync(cancellationToken);
@@ -77,7 +75,7 @@ internal sealed class CommitLog
 
     private DbCommand CreateCommand(string sql, params object[] values)
     {
-        var command = _dialect.CreateCommand(_transaction.Connection!, sql, [_key, .. values]);
+        var command = _fence.Dialect.CreateCommand(_fence.Connection, sql, [_key, .. values]);
         command.Transaction = _transaction;
         return command;
     }

@@ -7,7 +7,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Fencing;
 
-/// <summary>Fences the transaction that a context already has: its own, an enlisted one or an ambient one.</summary>
+/// <summary>Fences a context's transaction: a new one, its own, an enlisted one or an ambient one.</summary>
 internal static class ContextFence
 {
     private static readonly FieldInfo? IsOwned =
@@ -26,6 +26,42 @@ internal static class ContextFence
         database.GetService<IDbContextTransactionManager>() is ITransactionEnlistmentManager connection
             ? connection.EnlistedTransaction ?? connection.CurrentAmbientTransaction
             : null;
+
+    /// <summary>Begins a fenced transaction of a context whose connection is open.</summary>
+    public static Task<IDbContextTransaction> BeginAsync(
+        DatabaseFacade database, FenceSequence sequence, CancellationToken cancellationToken)
+    {
+        GuardedTransactions.Observe(database);
+        return sequence.BeginAsync(database.BeginTransactionAsync, each => each.GetDbTransaction(), cancellationToken);
+    }
+
+    /// <summary>Begins a fenced transaction that the application ends.</summary>
+    public static async Task<IDbContextTransaction> BeginAsync(
+        DatabaseFacade database, Term term, SqlFenceOptions options, CancellationToken cancellationToken)
+    {
+        if (database.CurrentTransaction is not null)
+            throw new InvalidOperationException("The context already has a transaction. Call FenceAsync to fence it.");
+
+        var fence = new FenceTable(database.GetDbConnection(), options);
+        await database.OpenConnectionAsync(cancellationToken);
+        IDbContextTransaction? transaction = null;
+        try
+        {
+            transaction = await BeginAsync(database, new(fence, term) { ResetsIdleTime = false }, cancellationToken);
+            await fence.CreateGuard(transaction.GetDbTransaction(), term).HoldAsync(cancellationToken);
+            return transaction;
+        }
+        catch when (transaction is not null)
+        {
+            await FenceSequence.RollBackAsync(transaction);
+            throw;
+        }
+        finally
+        {
+            // The transaction keeps the connection open.
+            await database.CloseConnectionAsync();
+        }
+    }
 
     /// <summary>A stale term rolls the transaction back, so that a caller cannot catch the error and commit.</summary>
     public static Task FenceAsync(
@@ -96,12 +132,8 @@ internal static class ContextFence
             }
 
             await table.FenceAsync(null, term, cancellationToken);
-            if (!Providers.IsPostgres(database))
-                return;
-
-            AmbientTransactionCheck.Watch(system, database.GetDbConnection());
-            if (table.LimitIdleTime is { } statement)
-                AmbientIdleLimit.Keep(system, statement);
+            if (Providers.IsPostgres(database))
+                AmbientTransactions.Guard(system, table);
         }
         catch (Exception exception)
         {

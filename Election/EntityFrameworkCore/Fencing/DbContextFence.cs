@@ -176,18 +176,9 @@ public static partial class DbContextFence
     {
         using var detached = CallerContext.Leave();
         ThrowIfNull(database, term, options);
-        var transaction = await database.BeginTransactionAsync(cancellationToken);
-        try
-        {
-            if (ContextFence.IsRequired(database))
-                await ContextFence.FenceAsync(database, term, options, cancellationToken);
-            return transaction;
-        }
-        catch
-        {
-            await transaction.DisposeAsync();
-            throw;
-        }
+        return ContextFence.IsRequired(database)
+            ? await ContextFence.BeginAsync(database, term, options, cancellationToken)
+            : await database.BeginTransactionAsync(cancellationToken);
     }
 
     /// <summary>

@@ -21,32 +21,42 @@ internal sealed class FencedExecution<TResult>(
     /// <summary>The length of the commit log before a commit whose outcome is unknown.</summary>
     private long? _countBeforeCommit;
 
+    /// <summary>The last attempt's error with the name of the option, if the idle timeout has caused it.</summary>
+    private DbException? _idleTimeout;
+
     public async Task<TResult> RunAsync(CancellationToken cancellationToken)
     {
         var strategy = context.Database.CreateExecutionStrategy();
         _mayRetry = strategy.RetriesOnFailure;
-        // An error that must not be retried is thrown outside the strategy.
-        if (!await strategy.ExecuteAsync(AttemptAsync, cancellationToken))
-            ExceptionDispatchInfo.Throw(_failure!);
+        try
+        {
+            // An error that must not be retried is thrown outside the strategy.
+            if (!await strategy.ExecuteAsync(AttemptAsync, cancellationToken))
+                ExceptionDispatchInfo.Throw(_failure!);
+        }
+        catch (Exception failure)
+            when (_idleTimeout is not null && (failure == _failure || failure.InnerException == _failure))
+        {
+            throw _idleTimeout;
+        }
+
         return _result;
     }
 
     /// <returns>False if the term is stale, or the previous attempt failed and cannot be repeated.</returns>
     private async Task<bool> AttemptAsync(CancellationToken cancellationToken)
     {
-        var connection = context.Database.GetDbConnection();
-        var fence = new FenceTable(connection, options);
+        var fence = new FenceTable(context.Database.GetDbConnection(), options);
         await context.Database.OpenConnectionAsync(cancellationToken);
         try
         {
-            await (once?.PrepareAsync(connection, fence, cancellationToken) ??
-                fence.EnsureCreatedAsync(cancellationToken));
-            await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
-            return await AttemptAsync(fence, transaction, cancellationToken);
+            await using var transaction = await BeginUnlessCommittedAsync(fence, cancellationToken);
+            return transaction is null || await AttemptAsync(fence, transaction, cancellationToken);
         }
         catch (Exception final) when (final is StaleTermException || _isOutcomeUnknown)
         {
             _failure = final;
+            _idleTimeout = null;
             return false;
         }
         finally
@@ -56,33 +66,38 @@ internal sealed class FencedExecution<TResult>(
         }
     }
 
-    private async Task<bool> AttemptAsync(
-        FenceTable fence, IDbContextTransaction transaction, CancellationToken cancellationToken)
+    /// <summary>Returns null if the term is stale, but an earlier attempt has committed.</summary>
+    private async Task<IDbContextTransaction?> BeginUnlessCommittedAsync(
+        FenceTable fence, CancellationToken cancellationToken)
     {
-        var inner = transaction.GetDbTransaction();
-        await fence.LimitIdleTimeAsync(inner, cancellationToken);
         try
         {
             // This also waits until the server has ended the previous attempt, which holds the same lock.
-            await fence.AdvanceAsync(inner, term, cancellationToken);
+            return await ContextFence.BeginAsync(context.Database, new(fence, term, once), cancellationToken);
         }
-        catch (StaleTermException) when (once is not null)
+        catch (StaleTermException) when (once is not null && _failure is not null)
         {
-            if (await once.HasCommittedAsync(inner, cancellationToken))
-                return true;
+            if (await once.HasCommittedAsync(fence, cancellationToken))
+                return null;
             throw;
         }
         catch (StaleTermException) when (_countBeforeCommit is not null)
         {
-            if (HasCommitted(await ReadLogAsync(inner, cancellationToken)))
-                return true;
+            if (HasCommitted(await CommitLog.ReadAsync(fence, null, term.Election, cancellationToken)))
+                return null;
             throw;
         }
+    }
 
-        if (once is not null && !await once.TryRecordAsync(inner, cancellationToken))
+    private async Task<bool> AttemptAsync(
+        FenceTable fence, IDbContextTransaction transaction, CancellationToken cancellationToken)
+    {
+        if (once is { IsNew: false })
             return true;
 
-        var log = _mayRetry && once is null ? await ReadLogAsync(inner, cancellationToken) : null;
+        var inner = transaction.GetDbTransaction();
+        var needsLog = _mayRetry && once is null;
+        var log = needsLog ? await CommitLog.ReadAsync(fence, inner, term.Election, cancellationToken) : null;
         if (HasCommitted(log))
             return true;
         _countBeforeCommit = null;
@@ -90,10 +105,10 @@ internal sealed class FencedExecution<TResult>(
             return false;
         if (log is not null)
             await log.AppendAsync(_id, cancellationToken);
-        GuardedTransactions.Observe(context.Database);
         var guard = fence.CreateGuard(inner, term);
         guard.IsCheckedByOwner = true;
         await guard.HoldAsync(cancellationToken);
+        var idleTimeout = fence.WatchIdleTimeout();
         try
         {
             _result = await work.RunAsync(cancellationToken);
@@ -105,12 +120,10 @@ internal sealed class FencedExecution<TResult>(
         catch (Exception failure)
         {
             _failure = failure;
+            _idleTimeout = idleTimeout.Explain(failure);
             throw;
         }
     }
-
-    private Task<CommitLog> ReadLogAsync(DbTransaction transaction, CancellationToken cancellationToken) =>
-        CommitLog.ReadAsync(transaction, term.Election, options, cancellationToken);
 
     private bool HasCommitted(CommitLog? log)
     {

@@ -118,7 +118,7 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
     private static void OnExecuting(DbContextEventData data)
     {
         var executing = (CommandEventData)data;
-        AmbientIdleLimit.OnExecuting(executing);
+        AmbientTransactions.OnExecuting(executing);
         if (executing.CommandSource == CommandSource.SaveChanges && Find(data.Context) is { ChangesSession: true })
             ContextCommands.RemoveAutocommit(executing.Command, data.Context!);
     }
@@ -126,7 +126,7 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
     private static void OnFailed(DbContextEventData data)
     {
         Find(data.Context)?.OnError();
-        AmbientTransactionCheck.OnError(data.Context);
+        AmbientTransactions.OnError(data.Context);
     }
 
     private static void OnCommitting(DbContextEventData data)

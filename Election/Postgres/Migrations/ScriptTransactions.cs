@@ -15,7 +15,7 @@ namespace AspireElection.Migrations;
 /// and the caller must call <see cref="FlushAsync"/> before it continues in another session.
 /// </remarks>
 internal sealed class ScriptTransactions(
-    NpgsqlConnection connection, SessionReset reset, NpgsqlDataSource database, Term term, TimeSpan leaseDuration)
+    NpgsqlConnection connection, SessionReset reset, Term term, TimeSpan leaseDuration)
 {
     /// <summary>
     /// The application's queries queue behind a statement that waits for a lock, so the file gives up and is retried.
@@ -32,7 +32,7 @@ internal sealed class ScriptTransactions(
         WHERE pg_catalog.current_setting('synchronous_commit') IN ('off', 'local')
         """;
 
-    private readonly PostgresFence _fence = new(connection, database, term, leaseDuration);
+    private readonly PostgresFence _fence = new(connection, term, leaseDuration);
     private readonly string _label = MigrationSessions.LabelSetting(term, isLocal: true);
     private Settings? _settings;
     private bool _hasCommitted;
@@ -84,21 +84,17 @@ internal sealed class ScriptTransactions(
     {
         using var text = script.Statements.OpenText();
         var limitLockWait = new NpgsqlBatchCommand($"SET LOCAL lock_timeout = {_settings!.LockTimeout}");
-        var label = new NpgsqlBatchCommand($"SELECT {_label}");
         // The applied_migrations row is inserted before the file can change the search path or the role. Its primary
         // key also excludes any other node that applies the same file.
         var record = AppliedMigrations.Add(script.Migration.File, script.Migration.Checksum, term);
         // This check precedes the fence, whose table a new default search path hides too.
         var hasHistory =
             _hasCommitted || await AppliedMigrations.ExistsAsync(connection, term.Election, cancellationToken);
-        await using var transaction =
-            await _fence.BeginAsync(hasHistory ? [label, record, limitLockWait] : [label], cancellationToken);
-        if (!hasHistory)
-        {
-            // A predecessor may create the table until the fence is locked.
-            await using var batch = connection.Batch([new(AppliedMigrations.Create), record, limitLockWait]);
+        await using var transaction = await _fence.BeginAsync(_label, cancellationToken);
+        // A predecessor may create the table until the fence is locked.
+        NpgsqlBatchCommand[] create = hasHistory ? [] : [new(AppliedMigrations.Create)];
+        await using (var batch = connection.Batch([.. create, record, limitLockWait]))
             await batch.ExecuteNonQueryAsync(cancellationToken);
-        }
 
         return record.RecordsAffected == 1 && await RunAsync(script, text, [], isDurable: true, cancellationToken);
     }

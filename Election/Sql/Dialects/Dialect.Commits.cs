@@ -10,15 +10,20 @@ internal abstract partial class Dialect
     protected const string CommitColumns =
         "history_id, ticks, record_id, commit_id, committed_at, pruned_ticks, election, job, tenant, name, occurrence";
 
-    private const string IsRecord = "history_id = @p0 AND ticks = @p1 AND record_id = @p2";
+    protected const string IsRecord = "history_id = @p0 AND ticks = @p1 AND record_id = @p2";
 
     /// <summary>Each history has one such row, whose <c>pruned_ticks</c> is its latest pruned occurrence.</summary>
-    private const string IsPruningLimit = "history_id = @p0 AND ticks = -1 AND record_id = ''";
+    protected const string IsPruningLimit = "history_id = @p0 AND ticks = -1 AND record_id = ''";
 
     private const int FirstPrunedParameter = 10;
 
     /// <summary>Makes a query read the current row instead of a snapshot.</summary>
     protected virtual string ReadCurrent => "";
+
+    protected string RecordValues =>
+        $"@p0, @p1, @p2, @p3, ({SelectTime}), -1, {OwnerValues}, {Content("@p7")}, {Content("@p8")}";
+
+    private string OwnerValues => $"{Content("@p4")}, {Content("@p5")}, {Content("@p6")}";
 
     public abstract string CreateCommitTable(TableName table);
 
@@ -26,10 +31,7 @@ internal abstract partial class Dialect
     /// Takes the history, the ticks before which to search, and the retention in milliseconds. Returns the ticks and
     /// IDs of the oldest records whose commit and occurrence are both older than the retention.
     /// </summary>
-    public string SelectExpiredCommits(TableName table, int count) =>
-        $"SELECT ticks, record_id FROM {table} WHERE history_id = @p0 AND ticks >= 0 AND ticks < @p1 " +
-        $"AND ticks < (({SelectTime}) - @p2) * 10000 + {DateTime.UnixEpoch.Ticks} " +
-        $"AND committed_at < ({SelectTime}) - @p2 ORDER BY ticks {Limit(count)}";
+    public string SelectExpiredCommits(TableName table, int count) => SelectExpiredCommits(table, count, "@p1", "@p2");
 
     /// <summary>
     /// Inserts a record unless it exists, prunes others, and returns the record's commit ID and the history's latest
@@ -38,12 +40,10 @@ internal abstract partial class Dialect
     /// </summary>
     public string RecordCommit(TableName table, int pruned)
     {
-        var owner = $"{Content("@p4")}, {Content("@p5")}, {Content("@p6")}";
-        var record = $"@p0, @p1, @p2, @p3, ({SelectTime}), -1, {owner}, {Content("@p7")}, {Content("@p8")}";
         List<string> statements =
         [
-            InsertCommit(table, $"@p0, -1, '', '', 0, -1, {owner}, '', ''", IsPruningLimit),
-            InsertCommit(table, record, IsRecord),
+            InsertCommit(table, PruningLimitValues("-1"), IsPruningLimit),
+            InsertCommit(table, RecordValues, IsRecord),
         ];
         if (pruned > 0)
             statements.Add($"UPDATE {table} SET pruned_ticks = @p9 WHERE {IsPruningLimit} AND pruned_ticks < @p9");
@@ -64,6 +64,14 @@ internal abstract partial class Dialect
         $"history_id {id}, ticks bigint NOT NULL, record_id {id}, commit_id {id}, committed_at bigint NOT NULL, " +
         $"pruned_ticks bigint NOT NULL, election {text}, job {text}, tenant {text}, name {text}, " +
         $"occurrence {text}, PRIMARY KEY (history_id, ticks, record_id)";
+
+    protected string SelectExpiredCommits(TableName table, int count, string before, string retention) =>
+        $"SELECT ticks, record_id FROM {table} WHERE history_id = @p0 AND ticks >= 0 AND ticks < {before} " +
+        $"AND ticks < (({SelectTime}) - {retention}) * 10000 + {DateTime.UnixEpoch.Ticks} " +
+        $"AND committed_at < ({SelectTime}) - {retention} ORDER BY ticks {Limit(count)}";
+
+    protected string PruningLimitValues(string prunedTicks) =>
+        $"@p0, -1, '', '', 0, {prunedTicks}, {OwnerValues}, '', ''";
 
     /// <summary>Inserts the values of <see cref="CommitColumns"/>, unless the row with their key exists.</summary>
     protected virtual string InsertCommit(TableName table, string values, string hasKey) =>

@@ -54,6 +54,8 @@ internal abstract partial class Dialect
 
     public static Dialect Of(SqlDialect kind) => All.Single(dialect => dialect.Kind == kind);
 
+    public static string ParameterName(int index) => string.Create(CultureInfo.InvariantCulture, $"@p{index}");
+
     /// <summary>
     /// Returns the name of the place in which the session finds the table, an empty string if it is unknown or cannot
     /// vary, or null if autocommit is off. The statement is null if sessions do not differ. If a search path
@@ -90,6 +92,12 @@ internal abstract partial class Dialect
     /// <summary>Takes the election. Creates its fence row with token 0 if it is missing.</summary>
     public virtual string InsertFence(TableName table) =>
         $"INSERT INTO {table} (election, token, node_id, incarnation) VALUES (@p0, 0, '', '') ON CONFLICT DO NOTHING";
+
+    /// <summary>
+    /// Like <see cref="InsertFence"/>, but fails with <see cref="SqlFailure.Conflict"/> if another session inserts the
+    /// row concurrently. Null unless <see cref="InsertFence"/> also locks the keys beside a missing row.
+    /// </summary>
+    public virtual string? InsertFenceWithoutLock(TableName table) => null;
 
     /// <summary>
     /// Takes the election, token, node ID and incarnation. It locks the fence row, and affects it unless the term is
@@ -252,6 +260,4 @@ internal abstract partial class Dialect
     protected virtual void Configure(DbParameter parameter)
     {
     }
-
-    private static string ParameterName(int index) => string.Create(CultureInfo.InvariantCulture, $"@p{index}");
 }

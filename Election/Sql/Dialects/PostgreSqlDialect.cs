@@ -4,7 +4,7 @@ using System.Globalization;
 namespace AspireElection.Stores.Sql;
 
 /// <summary>PostgreSQL.</summary>
-internal sealed class PostgreSqlDialect : Dialect
+internal sealed partial class PostgreSqlDialect : Dialect
 {
     /// <summary>A server that commits asynchronously would lose acknowledged writes in a crash.</summary>
     private const string CommitDurably =
@@ -44,11 +44,14 @@ internal sealed class PostgreSqlDialect : Dialect
     public override string CountTables(TableName table) => $"SELECT count(to_regclass('{table}'))";
 
     public override string CreateFenceTable(TableName table) =>
-        CreateTable(table, PostgresFenceTable.CreationLock, PostgresFenceTable.Columns);
+        CreateTable(
+            table,
+            PostgresScripts.CreationLock("fence"),
+            "election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL");
 
     /// <summary>It shares the fence's lock, because both statements may create the schema.</summary>
     public override string CreateCommitTable(TableName table) =>
-        CreateTable(table, PostgresFenceTable.CreationLock, DefineCommitColumns("text NOT NULL", "text NOT NULL"));
+        CreateTable(table, PostgresScripts.CreationLock("fence"), DefineCommitColumns("text NOT NULL", "text NOT NULL"));
 
     /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
     public override string CheckTransaction(TableName table) => "SAVEPOINT election_fence";

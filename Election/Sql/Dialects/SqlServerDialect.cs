@@ -71,6 +71,15 @@ internal sealed class SqlServerDialect : Dialect
         $"INSERT INTO {table} (election, token, node_id, incarnation) SELECT @p0, 0, N'', N'' " +
         $"WHERE NOT EXISTS (SELECT 1 FROM {table} WITH (UPDLOCK, HOLDLOCK) WHERE election = @p0)";
 
+    /// <summary>
+    /// A pooled session keeps the isolation level of its last transaction. One without autocommit would begin a
+    /// transaction here that nothing commits.
+    /// </summary>
+    public override string InsertFenceWithoutLock(TableName table) =>
+        $"IF {HasAutocommit} OR @@TRANCOUNT > 0 " +
+        $"INSERT INTO {table} (election, token, node_id, incarnation) SELECT @p0, 0, N'', N'' " +
+        $"WHERE NOT EXISTS (SELECT 1 FROM {table} WITH (READCOMMITTED) WHERE election = @p0)";
+
     public override string AdvanceFence(TableName table) => base.AdvanceFence(table) + SelectCount;
 
     public override string CreateCommitTable(TableName table) =>

@@ -43,6 +43,9 @@ internal sealed record CommitKey(string HistoryId, long Ticks, string RecordId, 
             new(IdentifyHistory(context), ticks, Hash(options.Name, kind, occurrence), occurrence);
     }
 
+    /// <summary>Returns the values of the primary key.</summary>
+    public object[] ListValues() => [HistoryId, Ticks, RecordId];
+
     /// <summary>With another fixed count, the same index covers other items.</summary>
     private static string IdentifyHistory(JobContext context)
     {

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Globalization;
-using System.Text;
 using AspireElection.Stores;
 using AspireElection.Stores.Sql;
 
@@ -11,7 +10,7 @@ namespace AspireElection.Fencing;
 internal sealed class CommitTable
 {
     /// <summary>A transaction adds one record, so a backlog shrinks without delaying any of them.</summary>
-    private const int MaxPruned = 32;
+    public const int MaxPruned = 32;
 
     /// <summary>PostgreSQL would truncate a longer name, possibly to that of the fence table.</summary>
     private const int MaxPrefixLength = 55;
@@ -21,32 +20,35 @@ internal sealed class CommitTable
     private readonly Dialect _dialect;
     private List<object[]> _expired = [];
 
-    public CommitTable(DbConnection connection, FenceTable fence)
+    public CommitTable(FenceTable fence)
     {
-        _connection = connection;
+        _connection = fence.Connection;
         _fence = fence;
         _dialect = fence.Dialect;
+        Name = NameBeside(fence);
+    }
+
+    public TableName Name { get; }
+
+    public static TableName NameBeside(FenceTable fence)
+    {
         var name = fence.Name.Table == SqlFenceOptions.DefaultTable ? "election" : fence.Name.Table;
         if (name.Length > MaxPrefixLength)
             throw new ArgumentException($"Fence.Table is '{name}'; allowed: up to {MaxPrefixLength} characters");
 
-        Name = _dialect.Name(fence.Name.Schema, $"{name}_commits");
+        return fence.Dialect.Name(fence.Name.Schema, $"{name}_commits");
     }
-
-    public TableName Name { get; }
 
     /// <summary>
     /// Creates this table and the fence's if they are missing, and finds the records to prune, in one round trip if
     /// both exist. Call it before the transaction begins.
     /// </summary>
-    public async Task PrepareAsync(CommitKey key, TimeSpan retention, CancellationToken cancellationToken)
+    public async Task PrepareAsync(CommitRecord record, CancellationToken cancellationToken)
     {
-        // Pruning the current occurrence would refuse the run's remaining transactions.
-        var before = retention == Timeout.InfiniteTimeSpan ? Dialect.NoTicks : key.Ticks;
         var sql = $"{_dialect.CountTables(_fence.Name)}; {_dialect.SelectExpiredCommits(Name, MaxPruned)}";
         try
         {
-            object[] values = [key.HistoryId, before, (long)retention.TotalMilliseconds];
+            object[] values = [record.Key.HistoryId, .. record.Pruning];
             var rows = await QueryAsync(null, sql, values, cancellationToken);
             _expired = rows[1..];
             if (ToNumber(rows[0][0]) > 0)
@@ -62,39 +64,30 @@ internal sealed class CommitTable
 
     /// <summary>Inserts a record unless it exists, and prunes expired ones, in one round trip.</summary>
     /// <param name="transaction">A transaction that holds the fence.</param>
-    /// <param name="key">The record's key.</param>
-    /// <param name="commitId">Identifies the transaction.</param>
-    /// <param name="texts">The election, job, tenant and name, which are stored only for operators.</param>
+    /// <param name="record">The record.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     public async Task<StoredCommit> RecordAsync(
-        DbTransaction transaction, CommitKey key, string commitId, string[] texts, CancellationToken cancellationToken)
+        DbTransaction transaction, CommitRecord record, CancellationToken cancellationToken)
     {
         object[] values =
         [
-            key.HistoryId, key.Ticks, key.RecordId, commitId,
-            .. texts.Append(key.Occurrence).Select(text => _dialect.EncodeContent(ToStorable(text))),
+            .. record.ListValues(_dialect),
             _expired.Count > 0 ? _expired[^1][0] : Dialect.NoTicks,
             .. _expired.SelectMany(row => row),
         ];
         var sql = _dialect.RecordCommit(Name, _expired.Count);
         var rows = await QueryAsync(transaction, sql, values, cancellationToken);
-        return new StoredCommit((string)rows[^2][0], ToNumber(rows[^1][0]));
+        return new StoredCommit(Name, (string)rows[^2][0], ToNumber(rows[^1][0]));
     }
 
     /// <summary>Returns the ID of the transaction that has inserted a record, or null if there is none.</summary>
-    public async Task<string?> FindCommitIdAsync(
-        DbTransaction transaction, CommitKey key, CancellationToken cancellationToken)
+    public async Task<string?> FindCommitIdAsync(CommitKey key, CancellationToken cancellationToken)
     {
-        object[] values = [key.HistoryId, key.Ticks, key.RecordId];
-        var rows = await QueryAsync(transaction, _dialect.SelectCommitId(Name), values, cancellationToken);
+        var rows = await QueryAsync(null, _dialect.SelectCommitId(Name), key.ListValues(), cancellationToken);
         return rows is [[string commitId]] ? commitId : null;
     }
 
     private static long ToNumber(object value) => Convert.ToInt64(value, CultureInfo.InvariantCulture);
-
-    /// <summary>PostgreSQL refuses a null character, and its driver an unpaired surrogate.</summary>
-    private static string ToStorable(string text) =>
-        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)).Replace('\0', '\uFFFD');
 
     private async Task CreateAsync(CancellationToken cancellationToken)
     {
@@ -118,14 +111,7 @@ internal sealed class CommitTable
         try
         {
             await using var results = await command.ExecuteReaderAsync(cancellationToken);
-            List<object[]> rows = [];
-            do
-            {
-                while (await results.ReadAsync(cancellationToken))
-                    rows.Add([.. Enumerable.Range(0, results.FieldCount).Select(results.GetValue)]);
-            }
-            while (await results.NextResultAsync(cancellationToken));
-            return rows;
+            return await results.ReadAllResultsAsync(cancellationToken);
         }
         catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
         {
@@ -141,6 +127,7 @@ internal sealed class CommitTable
 }
 
 /// <summary>A record as its transaction sees it.</summary>
+/// <param name="Table">The commit table.</param>
 /// <param name="CommitId">The ID of the transaction that has inserted it.</param>
 /// <param name="PrunedTicks">The latest occurrence of its history that has been pruned.</param>
-internal sealed record StoredCommit(string CommitId, long PrunedTicks);
+internal sealed record StoredCommit(TableName Table, string CommitId, long PrunedTicks);

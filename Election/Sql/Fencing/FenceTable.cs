@@ -15,6 +15,8 @@ internal sealed class FenceTable
     private readonly Dialect _dialect;
     private readonly TableName _table;
     private readonly TimeSpan _idleTimeout;
+    private readonly string _target;
+    private bool _mustResetIdleTime;
 
     /// <exception cref="ArgumentException">An option is invalid, or the kind of database is not recognized.</exception>
     public FenceTable(DbConnection connection, SqlFenceOptions? options)
@@ -26,7 +28,12 @@ internal sealed class FenceTable
         _dialect = Dialect.Of(connection, options.Dialect, nameof(SqlFenceOptions));
         _table = _dialect.Name(options.Schema, options.Table);
         _idleTimeout = options.IdleTimeout;
+        _target = options.Target;
+        var hasLimit = _idleTimeout != Timeout.InfiniteTimeSpan;
+        LimitIdleTime = options.Settings ?? (hasLimit ? _dialect.LimitIdleTime(_idleTimeout) : null);
     }
+
+    public DbConnection Connection => _connection;
 
     public Dialect Dialect => _dialect;
 
@@ -36,8 +43,11 @@ internal sealed class FenceTable
     public bool CanFenceAmbientTransaction => _dialect.RefusesAfterAmbientEnd(_connection);
 
     /// <summary>The statement that sets the idle timeout, or null if there is none.</summary>
-    public string? LimitIdleTime =>
-        _idleTimeout == Timeout.InfiniteTimeSpan ? null : _dialect.LimitIdleTime(_idleTimeout);
+    public string? LimitIdleTime { get; }
+
+    /// <summary>Returns the values that <see cref="Dialect.AdvanceFence"/> takes.</summary>
+    public static object[] ValuesOf(Term term) =>
+        [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation];
 
     /// <summary>Whether an exception is one of those with which drivers report a closed connection.</summary>
     public static bool IsBrokenConnection(Exception exception) =>
@@ -60,9 +70,7 @@ internal sealed class FenceTable
             await CreateAsync(_connection, transaction, cancellationToken);
         }
 
-        // A limit that outlasts the transaction is not set, because nothing would reset it.
-        if (_dialect.ResetIdleTime is null)
-            await LimitIdleTimeAsync(transaction, cancellationToken);
+        await LimitIdleTimeAsync(transaction, willReset: false, cancellationToken);
         try
         {
             await AdvanceAsync(transaction, term, cancellationToken);
@@ -83,6 +91,10 @@ internal sealed class FenceTable
     public TransactionGuard CreateGuard(DbTransaction transaction, Term term) =>
         new(_connection, transaction, _dialect, _table, term.Election);
 
+    /// <summary>Returns a watch for an error that the idle timeout causes from now on.</summary>
+    public IdleTimeoutWatch WatchIdleTimeout() =>
+        new(_connection, LimitIdleTime is null ? Timeout.InfiniteTimeSpan : _idleTimeout, BootClock.Instance);
+
     /// <summary>Creates the table before a transaction begins.</summary>
     public async Task EnsureCreatedAsync(CancellationToken cancellationToken)
     {
@@ -90,10 +102,30 @@ internal sealed class FenceTable
             await CreateAsync(_connection, null, cancellationToken);
     }
 
-    public async Task LimitIdleTimeAsync(DbTransaction? transaction, CancellationToken cancellationToken)
+    /// <summary>Creates the election's row before a transaction begins, if that would lock other rows too.</summary>
+    public async Task EnsureRowAsync(Term term, CancellationToken cancellationToken)
     {
-        if (LimitIdleTime is { } limit)
-            await ExecuteAsync(transaction, limit, [], cancellationToken);
+        try
+        {
+            if (_dialect.InsertFenceWithoutLock(_table) is { } insert)
+                await ExecuteAsync(null, insert, [term.Election], cancellationToken);
+        }
+        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
+        {
+            // Another session has created it.
+        }
+    }
+
+    /// <summary>A limit that outlasts the transaction is set only if the caller will reset it.</summary>
+    public async Task LimitIdleTimeAsync(
+        DbTransaction? transaction, bool willReset, CancellationToken cancellationToken)
+    {
+        var outlastsTransaction = _dialect.ResetIdleTime is not null;
+        if (LimitIdleTime is not { } limit || (outlastsTransaction && !willReset))
+            return;
+
+        _mustResetIdleTime = outlastsTransaction;
+        await ExecuteAsync(transaction, limit, [], cancellationToken);
     }
 
     /// <summary>Undoes <see cref="LimitIdleTimeAsync"/> after the transaction has ended.</summary>
@@ -101,8 +133,8 @@ internal sealed class FenceTable
     {
         try
         {
-            if (LimitIdleTime is not null && _dialect.ResetIdleTime is { } reset)
-                await ExecuteAsync(null, reset, [], CancellationToken.None);
+            if (Interlocked.Exchange(ref _mustResetIdleTime, false))
+                await ExecuteAsync(null, _dialect.ResetIdleTime!, [], CancellationToken.None);
         }
         catch (Exception exception) when (IsBrokenConnection(exception))
         {
@@ -111,33 +143,33 @@ internal sealed class FenceTable
     }
 
     /// <summary>Locks the election's row until the transaction ends, and records the term in it.</summary>
+    /// <returns>Whether the transaction has announced its term to <see cref="PostgresFenceHolders"/>.</returns>
     /// <exception cref="StaleTermException">A newer term has written.</exception>
-    public async Task AdvanceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
+    public async Task<bool> AdvanceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
-        await DisplaceOlderAsync(transaction, term, isTableMissing: false, cancellationToken);
+        var isAnnounced = await DisplaceOlderAsync(transaction, term, isTableMissing: false, cancellationToken);
         await ExecuteAsync(transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
-        object[] values = [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation];
-        await using var advance = _dialect.CreateCommand(_connection, _dialect.AdvanceFence(_table), values);
+        await using var advance = _dialect.CreateCommand(_connection, _dialect.AdvanceFence(_table), ValuesOf(term));
         advance.Transaction = transaction;
         if (await _dialect.TryWriteAsync(advance, cancellationToken))
-            return;
-        ElectionTelemetry.StaleWriteRefused(term, SqlStore.Kind);
+            return isAnnounced;
+
+        ElectionTelemetry.StaleWriteRefused(term, _target);
         throw new StaleTermException(term);
     }
 
-    private Task DisplaceOlderAsync(
+    private async Task<bool> DisplaceOlderAsync(
         DbTransaction? transaction, Term term, bool isTableMissing, CancellationToken cancellationToken)
     {
         if (_dialect.Kind != SqlDialect.PostgreSql)
-            return Task.CompletedTask;
+            return false;
 
         var holders = new PostgresFenceHolders(_connection, _table.Qualified, term, BootClock.Instance)
         {
-            IsInTransaction = true,
             Transaction = transaction,
             IsTableMissing = isTableMissing,
         };
-        return holders.DisplaceOlderAsync(_idleTimeout, cancellationToken);
+        return await holders.DisplaceOlderAsync(_idleTimeout, cancellationToken);
     }
 
     private async Task<bool> ExistsAsync(DbTransaction? transaction, CancellationToken cancellationToken)

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Stores.Sql;
@@ -6,8 +5,8 @@ using AspireElection.Stores.Sql;
 namespace AspireElection.Fencing;
 
 /// <summary>
-/// The rules of one call of <c>CommitOnceAsync</c>, with any driver. The owner of the fenced transaction calls
-/// <see cref="PrepareAsync"/>, <see cref="TryRecordAsync"/> and <see cref="RunAsync"/>, and may repeat all three.
+/// The rules of one call of <c>CommitOnceAsync</c>, with any driver. The owner of the transaction passes it to
+/// <see cref="FenceSequence"/>, calls <see cref="RunAsync"/> if it <see cref="IsNew"/>, and may repeat both.
 /// </summary>
 internal sealed class OnceCommit
 {
@@ -16,7 +15,6 @@ internal sealed class OnceCommit
     private readonly string _name;
     private readonly TimeSpan _retention;
     private readonly List<string> _commitIds = [];
-    private CommitTable? _table;
     private bool _ownsRecord;
 
     private OnceCommit(JobContext context, CommitOnceOptions options)
@@ -26,6 +24,9 @@ internal sealed class OnceCommit
         _name = options.Name;
         _retention = options.Retention;
     }
+
+    /// <summary>Whether the latest transaction has inserted the record, so that the work is still to do.</summary>
+    public bool IsNew { get; private set; }
 
     private string Subject =>
         $"Job '{_context.Name}'" +
@@ -55,7 +56,7 @@ internal sealed class OnceCommit
         {
             await transact(commit);
             // EF Core's in-memory provider has no table, and always calls the function.
-            return commit._table is null || commit._ownsRecord;
+            return commit._commitIds.Count == 0 || commit._ownsRecord;
         }
         catch
         {
@@ -65,42 +66,34 @@ internal sealed class OnceCommit
         }
     }
 
-    /// <summary>Replaces <see cref="FenceTable.EnsureCreatedAsync"/>.</summary>
-    public Task PrepareAsync(DbConnection connection, FenceTable fence, CancellationToken cancellationToken)
+    /// <summary>Returns the record for a new transaction.</summary>
+    public CommitRecord NextRecord()
     {
-        _table = new CommitTable(connection, fence);
-        return _table.PrepareAsync(_key, _retention, cancellationToken);
+        _commitIds.Add(Guid.NewGuid().ToString("N"));
+        string[] texts = [_context.Term.Election, _context.Name, _context.Partition?.Key ?? "", _name];
+        return new(_key, _commitIds[^1], texts, _retention);
     }
 
-    /// <summary>Records the occurrence in a fenced transaction, or returns false if it has been committed.</summary>
-    /// <exception cref="InvalidOperationException">Its record may have been pruned.</exception>
-    public async Task<bool> TryRecordAsync(DbTransaction transaction, CancellationToken cancellationToken)
+    /// <summary>Receives what the transaction of the latest record has found.</summary>
+    /// <exception cref="InvalidOperationException">An earlier record may have been pruned.</exception>
+    public void OnRecorded(StoredCommit stored)
     {
-        var commitId = Guid.NewGuid().ToString("N");
-        _commitIds.Add(commitId);
-        string[] texts = [_context.Term.Election, _context.Name, _context.Partition?.Key ?? "", _name];
-        var stored = await _table!.RecordAsync(transaction, _key, commitId, texts, cancellationToken);
         // An earlier ID of this call shows that only the response to its commit was lost.
         _ownsRecord = _commitIds.Contains(stored.CommitId);
-        if (stored.CommitId != commitId)
-            return false;
-
-        if (_key.Ticks == Dialect.NoTicks || _key.Ticks > stored.PrunedTicks)
-            return true;
+        IsNew = stored.CommitId == _commitIds[^1];
+        if (!IsNew || _key.Ticks == Dialect.NoTicks || _key.Ticks > stored.PrunedTicks)
+            return;
 
         throw new InvalidOperationException(
-            $"{Subject} is refused, because it may have committed before: the records in {_table.Name} were pruned " +
+            $"{Subject} is refused, because it may have committed before: the records in {stored.Table} were pruned " +
             $"up to {new DateTime(stored.PrunedTicks):u}. Check the data, and do any missing work outside the job. " +
             $"To keep records longer, raise {nameof(CommitOnceOptions)}.{nameof(CommitOnceOptions.Retention)}.");
     }
 
     /// <summary>Returns whether an earlier transaction of this call has committed. It needs no fence.</summary>
-    public async Task<bool> HasCommittedAsync(DbTransaction transaction, CancellationToken cancellationToken)
+    public async Task<bool> HasCommittedAsync(FenceTable fence, CancellationToken cancellationToken)
     {
-        if (_commitIds.Count == 0)
-            return false;
-
-        var commitId = await _table!.FindCommitIdAsync(transaction, _key, cancellationToken);
+        var commitId = await new CommitTable(fence).FindCommitIdAsync(_key, cancellationToken);
         _ownsRecord = commitId is not null && _commitIds.Contains(commitId);
         return _ownsRecord;
     }

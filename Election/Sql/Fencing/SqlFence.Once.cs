@@ -94,11 +94,18 @@ public static partial class SqlFence
         {
             await using var fenced =
                 await SqlFencedTransaction.BeginAsync(connection, context.Term, options.Fence, once, cancellationToken);
-            if (!await once.TryRecordAsync(fenced.Transaction, cancellationToken))
+            if (!once.IsNew)
                 return;
 
-            await once.RunAsync(token => operation(fenced, token), cancellationToken);
-            await fenced.CommitAsOwnerAsync(cancellationToken);
+            try
+            {
+                await once.RunAsync(token => operation(fenced, token), cancellationToken);
+                await fenced.CommitAsOwnerAsync(cancellationToken);
+            }
+            catch (Exception failure) when (fenced.Explain(failure) is { } explained)
+            {
+                throw explained;
+            }
         });
     }
 }

@@ -21,17 +21,27 @@ public sealed class SqlFenceOptions
     public string Table { get; set; } = DefaultTable;
 
     /// <summary>
-    /// How long the transaction may be idle before the server ends it, so that a frozen leader does not block its
-    /// successor: up to 1 day, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit. The default is 10 seconds. It
-    /// applies on PostgreSQL, and on MySQL and MariaDB to a <see cref="SqlFencedTransaction"/>.
+    /// How long the transaction may be idle before the server ends it: up to 1 day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/> for no limit. The default is 60 seconds. It applies on PostgreSQL, and on
+    /// MySQL and MariaDB unless the application commits a context's transaction itself.
     /// </summary>
-    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    /// <remarks>
+    /// On MySQL and MariaDB, a frozen leader blocks its successor for this long. On PostgreSQL, the successor ends that
+    /// leader's session after at most 10 seconds.
+    /// </remarks>
+    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
     /// <summary>
     /// The kind of database. The default is null, which recognizes it from the connection's type. Set it if the
     /// connection is wrapped, for example by a profiler.
     /// </summary>
     public SqlDialect? Dialect { get; set; }
+
+    /// <summary>A statement that replaces the one which sets the idle timeout, or null.</summary>
+    internal string? Settings { get; init; }
+
+    /// <summary>The target under which the metrics count a refused write.</summary>
+    internal string Target { get; init; } = SqlStore.Kind;
 
     internal IEnumerable<string> Validate()
     {

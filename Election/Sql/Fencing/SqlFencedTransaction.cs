@@ -20,6 +20,7 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
     private readonly OnceCommit? _once;
     private DbTransaction? _transaction;
     private TransactionGuard? _guard;
+    private IdleTimeoutWatch? _idleTimeout;
     private bool _disposesConnection;
     private bool _hasEnded;
 
@@ -140,7 +141,14 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
                 $"call of {nameof(CommitAsync)}.");
         }
 
-        await CommitAsOwnerAsync(cancellationToken);
+        try
+        {
+            await CommitAsOwnerAsync(cancellationToken);
+        }
+        catch (DbException failure) when (Explain(failure) is { } explained)
+        {
+            throw explained;
+        }
     }
 
     /// <summary>Rolls back the transaction if it was not committed, and closes a connection that it opened.</summary>
@@ -189,34 +197,28 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         await EndAsync();
     }
 
+    /// <inheritdoc cref="IdleTimeoutWatch.Explain"/>
+    internal DbException? Explain(Exception failure) => _idleTimeout!.Explain(failure);
+
     private async Task StartAsync(Term term, CancellationToken cancellationToken)
     {
         if (_closesConnection)
             await Connection.OpenAsync(cancellationToken);
-        await (_once?.PrepareAsync(Connection, _fence, cancellationToken) ??
-            _fence.EnsureCreatedAsync(cancellationToken));
-        _transaction = await Connection.BeginTransactionAsync(cancellationToken);
-        await _fence.LimitIdleTimeAsync(_transaction, cancellationToken);
-        await _fence.AdvanceAsync(_transaction, term, cancellationToken);
+
+        _transaction = await new FenceSequence(_fence, term, _once).BeginAsync(cancellationToken);
+        _idleTimeout = _fence.WatchIdleTimeout();
         _guard = _fence.CreateGuard(_transaction, term);
-        if (_guard.ChangesSession)
-            JoiningContexts.Guard(Connection);
         await _guard.HoldAsync(cancellationToken);
     }
 
     private async Task EndAsync()
     {
-        if (_transaction is null || _hasEnded)
+        if (_hasEnded)
             return;
+
         _hasEnded = true;
-        try
-        {
-            await _transaction.DisposeAsync();
-        }
-        catch (Exception exception) when (FenceTable.IsBrokenConnection(exception))
-        {
-            // The rollback failed because the server has closed the connection, which rolls back too.
-        }
+        if (_transaction is not null)
+            await FenceSequence.RollBackAsync(_transaction);
 
         await (_guard?.ReleaseAsync() ?? Task.CompletedTask);
         await _fence.ResetIdleTimeAsync();

@@ -2,7 +2,6 @@ using System.Data;
 using System.Data.Common;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using AspireElection.Stores;
 using AspireElection.Stores.Sql;
 using AspireElection.Timing;
 
@@ -40,9 +39,9 @@ internal sealed class TransactionGuard(
         _reopening?.HasLostSession ?? (_hasFailed && connection.State != ConnectionState.Open);
 
     public static InvalidOperationException CreateEndedException(Exception? cause = null) => new(
-        "The fenced transaction has ended, for example after a deadlock, a closed connection, a failed statement on " +
-        "PostgreSQL or a schema change on MySQL, and cannot continue or commit. Dispose it, and repeat the work in a " +
-        "new fenced transaction.",
+        "The fenced transaction has ended, for example after a deadlock, a closed connection, a pause longer than " +
+        "SqlFenceOptions.IdleTimeout, a failed statement on PostgreSQL or a schema change on MySQL, and cannot " +
+        "continue or commit. Dispose it, and repeat the work in a new fenced transaction.",
         cause);
 
     /// <summary>Returns the guard that holds a transaction's session, or null.</summary>
@@ -52,6 +51,9 @@ internal sealed class TransactionGuard(
     /// <summary>Guards the session. The caller must see the transaction end, and then release the guard.</summary>
     public async Task HoldAsync(CancellationToken cancellationToken)
     {
+        if (ChangesSession)
+            JoiningContexts.Guard(connection);
+
         Held.AddOrUpdate(transaction, this);
         _reopening = new ReopenGuard(connection);
         if (dialect.MarkTransaction(table) is not null)

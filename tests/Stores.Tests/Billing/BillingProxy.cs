@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Billing;
 /// <summary>A statement of the billing transaction that the server has executed.</summary>
 internal enum BillingStep
 {
-    /// <summary>The check for the fence table, after which the transaction begins.</summary>
+    /// <summary>The lookup of the fence table. On PostgreSQL, the same request usually locks the fence.</summary>
     BeforeFence,
     Inserted,
     Committed,

@@ -58,6 +58,25 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
     }
 
     [Fact]
+    public async Task A_pause_beyond_the_idle_timeout_fails_with_the_name_of_the_option()
+    {
+        await using var db = CreateContext();
+        var options = new SqlFenceOptions { IdleTimeout = TimeSpan.FromSeconds(1) };
+
+        var error = await Assert.ThrowsAnyAsync<DbException>(() =>
+            db.Database.ExecuteFencedAsync(Old, options, async token =>
+            {
+                // Another transaction of the same term gets the fence when the server has ended this one.
+                await AspireElection.Stores.Sql.IsolatedTask.Start(() => Task.WhenAny(SaveAsync(Old, 2))).Unwrap();
+                db.Add(new Order { Quantity = 1 });
+                await db.SaveChangesAsync(token);
+            }));
+
+        Assert.Contains("SqlFenceOptions.IdleTimeout", error.Message, StringComparison.Ordinal);
+        Assert.Equal("2", await ReadAsync());
+    }
+
+    [Fact]
     public async Task A_leader_that_stalls_inside_a_transaction_blocks_its_successor_only_for_the_idle_timeout()
     {
         await SaveAsync(Old, 1);

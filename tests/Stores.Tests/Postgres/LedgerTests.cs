@@ -50,17 +50,16 @@ public sealed class LedgerTests(PostgresServer server) : StoreTestBase, IClassFi
         var accepted = Task.WhenAll(
             write(current, "key", "second", default).AsTask(),
             write(current, "key", "third\0", default).AsTask(),
-            write(current, "overtaken", "earlier", default).AsTask());
+            write(current, "other", "value", default).AsTask());
         Task[] stale =
             [write(beforeGrant, "key", "", default).AsTask(), write(beforeWrite, "key", "", default).AsTask()];
-        await direct.WriteAsync(current, "overtaken", "later", default);
         proxy.Heal();
         await accepted.WaitAsync(WaitTimeout);
 
         foreach (var refused in stale)
             await Assert.ThrowsAsync<StaleTermException>(() => refused.WaitAsync(WaitTimeout));
         var entries = await direct.ReadAsync(current.Election, "", default);
-        Assert.Equal(("third\0", "later"), (entries["key"], entries["overtaken"]));
+        Assert.Equal(("third\0", "value"), (entries["key"], entries["other"]));
         Assert.Equal("newer", (await direct.ReadAsync(beforeWrite.Election, "key", default))["key"]);
         Assert.Empty(await direct.ReadAsync(Election, "key", default));
 

@@ -8,15 +8,15 @@ using Npgsql;
 
 namespace AspireElection.Tests.Sql;
 
-/// <summary>The cost and the permissions of a transaction that commits once.</summary>
+/// <summary>The cost, the idle timeout and the permissions of a transaction that commits once.</summary>
 public sealed class CommitOnceServerTests
 {
-    private readonly TestLeadership _leader = new();
+    private TestLeadership _leader = new();
 
     [Theory]
     [InlineData("postgres")]
     [InlineData("mariadb")]
-    public async Task It_adds_one_round_trip_to_a_fenced_transaction_also_when_it_prunes(string kind)
+    public async Task It_adds_few_round_trips_also_when_it_prunes_and_in_a_new_term(string kind)
     {
         await using var server = await StartAsync(kind);
         await using var proxy = new CountingProxy(server.Port);
@@ -24,20 +24,38 @@ public sealed class CommitOnceServerTests
         await using var connection = await source.OpenConnectionAsync();
         await CommitAsync(day: 0);
 
+        var plain = await CountAsync(async () =>
+        {
+            await using var transaction = await connection.BeginTransactionAsync();
+            await WorkAsync(transaction);
+            await transaction.CommitAsync();
+        });
         var fenced = await CountAsync(async () =>
         {
             await using var transaction = await SqlFencedTransaction.BeginAsync(connection, _leader.Leadership.Term);
+            await WorkAsync(transaction.Transaction);
             await transaction.CommitAsync();
         });
         var once = await CountAsync(() => CommitAsync(day: 1));
         await ExecuteAsync(source, "UPDATE election_commits SET committed_at = 1");
         var pruning = await CountAsync(() => CommitAsync(day: 2));
+        _leader = new TestLeadership(token: 2);
+        var inNewTerm = await CountAsync(() => CommitAsync(day: 3));
 
-        TestContext.Current.TestOutputHelper?.WriteLine($"{kind}: {fenced} fenced, {once} once, {pruning} pruning");
-        Assert.Equal([fenced + 1, fenced + 1], [once, pruning]);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{kind}: {plain} plain, {fenced} fenced, {once} once");
+        var expected = kind == "postgres" ? plain + 2 : fenced + 1;
+        Assert.Equal([expected, expected, expected], [once, pruning, inNewTerm]);
         await Assert.ThrowsAsync<InvalidOperationException>(() => CommitAsync(day: 1));
 
-        Task CommitAsync(int day) => connection.CommitOnceAsync(Run(day), (_, _) => Task.CompletedTask);
+        Task CommitAsync(int day) => connection.CommitOnceAsync(Run(day), (each, _) => WorkAsync(each.Transaction));
+
+        async Task WorkAsync(DbTransaction transaction)
+        {
+            await using var command = connection.CreateCommand();
+            command.Transaction = transaction;
+            command.CommandText = "SELECT 1";
+            await command.ExecuteScalarAsync();
+        }
 
         async Task<int> CountAsync(Func<Task> transact)
         {
@@ -45,6 +63,50 @@ public sealed class CommitOnceServerTests
             await transact();
             return proxy.RoundTrips - before;
         }
+    }
+
+    [Theory]
+    [InlineData("postgres")]
+    [InlineData("mariadb")]
+    public async Task A_pause_beyond_the_idle_timeout_fails_with_the_name_of_the_option(string kind)
+    {
+        await using var server = await StartAsync(kind);
+        await using var source = Open(server, "");
+        var options = new CommitOnceOptions { Fence = new() { IdleTimeout = TimeSpan.FromSeconds(1) } };
+
+        var error = await Assert.ThrowsAnyAsync<DbException>(() =>
+            source.CommitOnceAsync(Run(0), options, async (transaction, token) =>
+            {
+                // Another transaction of the same term gets the fence when the server has ended this one.
+                await using (await SqlFencedTransaction.BeginAsync(source, _leader.Leadership.Term, token))
+                await using (var command = transaction.CreateCommand("SELECT 1"))
+                    await command.ExecuteScalarAsync(token);
+            }));
+
+        Assert.Contains("idle for 1 s", error.Message, StringComparison.Ordinal);
+        Assert.Contains("SqlFenceOptions.IdleTimeout", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task On_PostgreSQL_a_successor_ends_a_frozen_transaction_long_before_its_idle_timeout()
+    {
+        await using var server = await StartAsync("postgres");
+        await using var source = Open(server, "");
+        await source.CommitOnceAsync(Run(0), (_, _) => Task.CompletedTask);
+        var frozen = Run(1);
+        _leader = new TestLeadership(token: 2);
+        var hasCommitted = false;
+
+        var ended = await Assert.ThrowsAnyAsync<DbException>(() =>
+            source.CommitOnceAsync(frozen, async (fenced, token) =>
+            {
+                await using var limit = fenced.CreateCommand("SHOW idle_in_transaction_session_timeout");
+                Assert.Equal("1min", await limit.ExecuteScalarAsync(token));
+                hasCommitted = await source.CommitOnceAsync(Run(1), (_, _) => Task.CompletedTask, token);
+            }));
+
+        Assert.True(hasCommitted);
+        Assert.DoesNotContain("IdleTimeout", ended.Message, StringComparison.Ordinal);
     }
 
     [Theory]

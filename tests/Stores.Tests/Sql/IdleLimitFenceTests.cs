@@ -27,6 +27,9 @@ public abstract class IdleLimitFenceTests(SqlDatabase database) : SqlFenceTests(
         Assert.Equal(1, await Database.CountAsync(Table));
     }
 
+    [Fact]
+    public Task The_first_transactions_of_different_tenants_overlap() => AssertFirstTransactionsOverlapAsync();
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

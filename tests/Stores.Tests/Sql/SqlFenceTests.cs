@@ -179,6 +179,18 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         await fenced.CommitAsync();
     }
 
+    protected async Task AssertFirstTransactionsOverlapAsync()
+    {
+        await WriteAsync(TermOf(5) with { Election = "z" });
+        await using var first = await BeginAsync(TermOf(5) with { Election = "tenant-1" }, Options);
+
+        await WriteAsync(TermOf(5) with { Election = "tenant-0" }).WaitAsync(WaitTimeout);
+        await WriteAsync(TermOf(5) with { Election = "tenant-2" }).WaitAsync(WaitTimeout);
+
+        await first.CommitAsync();
+        Assert.Equal(3, await Database.CountAsync(Table));
+    }
+
     protected static async Task ExecuteAsync(DbTransaction transaction, string sql)
     {
         await using var command = transaction.Connection!.CreateCommand();
@@ -209,4 +221,8 @@ public sealed class PooledPostgresFenceTests(PooledPostgresDatabase database) : 
 public sealed class SqliteFenceTests(SqliteDatabase database) : SqlFenceTests(database);
 
 [Collection<SqlOnSqlServer>, Suite(TestSuite.SqlServer)]
-public sealed class SqlServerFenceTests(SqlServerDatabase database) : SqlFenceTests(database);
+public sealed class SqlServerFenceTests(SqlServerDatabase database) : SqlFenceTests(database)
+{
+    [Fact]
+    public Task The_first_transactions_of_different_tenants_overlap() => AssertFirstTransactionsOverlapAsync();
+}

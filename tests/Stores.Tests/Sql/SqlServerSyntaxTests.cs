@@ -22,7 +22,7 @@ public sealed class SqlServerSyntaxTests
             .OfType<string>()
             .ToList();
 
-        Assert.Equal(17, statements.Count);
+        Assert.Equal(18, statements.Count);
         Assert.All(statements, statement => Assert.Empty(FindErrors(statement)));
 
         object? CreateArgument(ParameterInfo p) =>

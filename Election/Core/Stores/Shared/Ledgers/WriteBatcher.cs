@@ -3,22 +3,28 @@ using AspireElection.Timing;
 namespace AspireElection.Stores;
 
 /// <summary>
-/// Group commit for a store that rewrites a whole ledger: the writes that arrive during one commit share the next.
+/// Group commit: the writes that arrive during one commit share the next.
 /// Commits never overlap, and the writes of a term to one key keep the order of their calls.
 /// </summary>
 /// <remarks>
 /// If the store is unavailable for a commit, the writes behind it fail too, as in <see cref="WriteQueue"/>.
 /// </remarks>
 /// <param name="commit">
-/// Applies writes of one term in order. Either all or none of them are <see cref="LedgerWriteKind.SetSeparately"/>. If
-/// it throws <see cref="ArgumentException"/>, it has not applied any write that it has not completed. Its token is
-/// canceled when all callers have given up.
+/// Applies writes in order. If it throws <see cref="ArgumentException"/>, it has not applied any write that it has not
+/// completed. Its token is canceled when all callers have given up.
 /// </param>
 internal sealed class WriteBatcher(Func<IReadOnlyList<LedgerWrite>, CancellationToken, Task> commit)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<Call> _queue = [];
     private TaskCompletionSource? _draining;
+
+    /// <summary>
+    /// Whether a write may join a commit that already has others. By default, all belong to one term, and either all or
+    /// none of them are <see cref="LedgerWriteKind.SetSeparately"/>.
+    /// </summary>
+    public Func<IReadOnlyList<LedgerWrite>, LedgerWrite, bool> CanJoin { get; init; } =
+        (batch, write) => CanShareCommit(batch[0], write);
 
     /// <summary>Completes when no write is queued or being committed.</summary>
     public Task Idle
@@ -98,6 +104,7 @@ internal sealed class WriteBatcher(Func<IReadOnlyList<LedgerWrite>, Cancellation
     private List<Call> TakeBatch()
     {
         List<Call> batch = [];
+        List<LedgerWrite> writes = [];
         HashSet<LedgerName> passedOver = [];
         lock (_gate)
         {
@@ -105,10 +112,11 @@ internal sealed class WriteBatcher(Func<IReadOnlyList<LedgerWrite>, Cancellation
             {
                 var call = node.Value;
                 var next = node.Next;
-                var fits = batch.Count == 0 || CanShareCommit(batch[0].Write, call.Write);
+                var fits = batch.Count == 0 || CanJoin(writes, call.Write);
                 if (fits && !passedOver.Contains(call.Write.Target))
                 {
                     batch.Add(call);
+                    writes.Add(call.Write);
                     _queue.Remove(node);
                 }
                 else

@@ -1,7 +1,7 @@
 using System.Data;
 using System.Data.Common;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Fencing;
 
 /// <summary>
 /// Keeps a fenced transaction from continuing on a new session after the server has closed its connection. Libraries

@@ -13,7 +13,7 @@ namespace AspireElection.Stores;
 /// A fenced transaction announces its term with two shared advisory locks, one for each half of the fencing token.
 /// Other sessions can read them before the commit, they block no session, and they end with the transaction.
 /// </remarks>
-/// <param name="connection">An open connection.</param>
+/// <param name="connection">A connection that is in a transaction, which an error must not abort.</param>
 /// <param name="table">The quoted name of the fence table.</param>
 /// <param name="term">The term that is about to lock the fence.</param>
 /// <param name="clock">Measures the wait for older terms.</param>
@@ -48,14 +48,11 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
     /// <summary>The SQLSTATE codes of a missing permission, function and feature.</summary>
     private static readonly string?[] Refusals = ["42501", "42883", "0A000"];
 
-    /// <summary>The lock timeout of the default idle timeout. A longer one must not hold up a successor.</summary>
-    private static readonly TimeSpan MaxWait = LockTimeoutFor(TimeSpan.FromSeconds(10));
+    /// <summary>A long idle timeout must not hold up a successor.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     /// <summary>A term's attempts share one wait, so that a job with a short time limit reaches its end too.</summary>
     private static readonly ConditionalWeakTable<Term, StrongBox<long>> WaitEnds = [];
-
-    /// <summary>Whether the connection is in a transaction, which an error must not abort.</summary>
-    public bool IsInTransaction { get; init; }
 
     /// <summary>The connection's transaction, unless it is an ambient one.</summary>
     public DbTransaction? Transaction { get; init; }
@@ -63,11 +60,14 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
     /// <summary>Whether the transaction has yet to create the table.</summary>
     public bool IsTableMissing { get; init; }
 
+    /// <summary>Whether the server lacks a function or feature, or the role may not use it.</summary>
+    public static bool IsRefusal(DbException exception) => Refusals.Contains(exception.SqlState);
+
     /// <summary>Returns a time in which the server ends a predecessor's transaction that is merely idle.</summary>
     public static TimeSpan LockTimeoutFor(TimeSpan idleTimeout) => (idleTimeout * 2) + TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Announces the term, waits for the transactions of older terms, and ends those that outlast the lock timeout.
+    /// Announces the term, waits for the transactions of older terms, and ends those that outlast the wait.
     /// </summary>
     /// <returns>False if the server refuses <see cref="Announce"/>.</returns>
     public async Task<bool> DisplaceOlderAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
@@ -114,7 +114,7 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
             if (await QueryAsync(TerminateOlder, cancellationToken) is string sessions)
                 FenceLog.ReportEnded(term, sessions);
         }
-        catch (DbException refused) when (Refusals.Contains(refused.SqlState))
+        catch (DbException refused) when (IsRefusal(refused))
         {
             FenceLog.ReportRefusal(term, UntrustedText.Line(refused.Message));
             throw;
@@ -125,25 +125,19 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
     private async Task<bool> TryAsync(Func<Task> statements, CancellationToken cancellationToken)
     {
         var isAccepted = true;
-        await RunInTransactionAsync("SAVEPOINT election_holders", cancellationToken);
+        await ExecuteAsync("SAVEPOINT election_holders", [], cancellationToken);
         try
         {
             await statements();
         }
-        catch (DbException refused) when (Refusals.Contains(refused.SqlState))
+        catch (DbException refused) when (IsRefusal(refused))
         {
             isAccepted = false;
-            await RunInTransactionAsync("ROLLBACK TO election_holders", cancellationToken);
+            await ExecuteAsync("ROLLBACK TO election_holders", [], cancellationToken);
         }
 
-        await RunInTransactionAsync("RELEASE election_holders", cancellationToken);
+        await ExecuteAsync("RELEASE election_holders", [], cancellationToken);
         return isAccepted;
-    }
-
-    private async Task RunInTransactionAsync(string sql, CancellationToken cancellationToken)
-    {
-        if (IsInTransaction)
-            await ExecuteAsync(sql, [], cancellationToken);
     }
 
     private Task<object?> QueryAsync(string sql, CancellationToken cancellationToken) =>

@@ -1,0 +1,73 @@
+using System.Data.Common;
+using AspireElection.Stores;
+using AspireElection.Stores.Sql;
+
+namespace AspireElection.Fencing;
+
+/// <summary>
+/// Fences a new PostgreSQL transaction and records its commit in one round trip. That succeeds if the tables and the
+/// fence row exist, and no older term holds the row.
+/// </summary>
+internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect dialect, DbConnection connection)
+{
+    /// <summary>Returns null for another database, and for a connection whose wrapper hides batches.</summary>
+    public static PostgresShortcut? For(FenceTable fence) =>
+        fence is { Dialect: PostgreSqlDialect dialect, Connection.CanCreateBatch: true }
+            ? new(fence, dialect, fence.Connection)
+            : null;
+
+    /// <summary>If the transaction is not fenced, it must be rolled back.</summary>
+    public async Task<ShortcutResult> TryFenceAsync(
+        DbTransaction transaction, Term term, CommitRecord? record, CancellationToken cancellationToken)
+    {
+        await using var batch = connection.CreateBatch();
+        batch.Transaction = transaction;
+        if (fence.LimitIdleTime is { } settings)
+            Add(batch, settings, []);
+
+        Add(batch, PostgresFenceHolders.Announce, [term.Election, term.Token, fence.Name.Qualified], isNamed: false);
+        Add(batch, dialect.TryAdvanceFence(fence.Name), FenceTable.ValuesOf(term));
+        var table = record is null ? null : CommitTable.NameBeside(fence);
+        if (record is not null)
+        {
+            object[] values = [.. record.ListValues(dialect), .. record.Pruning];
+            Add(batch, dialect.TryRecordCommit(table!, CommitTable.MaxPruned), values);
+            Add(batch, PostgreSqlDialect.SelectStoredCommit(table!), record.Key.ListValues());
+        }
+
+        try
+        {
+            await using var results = await batch.ExecuteReaderAsync(cancellationToken);
+            var rows = await results.ReadAllResultsAsync(cancellationToken);
+            if (!rows.Exists(row => row is [PostgreSqlDialect.Fenced]))
+                return default;
+
+            return new(IsFenced: true, table is null ? null : new(table, (string)rows[^1][0], (long)rows[^1][1]));
+        }
+        catch (DbException exception) when (
+            PostgresFenceHolders.IsRefusal(exception) ||
+            dialect.Classify(exception) is SqlFailure.MissingTable or SqlFailure.Conflict)
+        {
+            return default;
+        }
+    }
+
+    private static void Add(DbBatch batch, string sql, object[] values, bool isNamed = true)
+    {
+        var command = batch.CreateBatchCommand();
+        command.CommandText = sql;
+        foreach (var (index, value) in values.Index())
+        {
+            var parameter = command.CreateParameter();
+            parameter.ParameterName = isNamed ? Dialect.ParameterName(index) : "";
+            parameter.Value = value;
+            command.Parameters.Add(parameter);
+        }
+
+        batch.BatchCommands.Add(command);
+    }
+}
+
+/// <param name="IsFenced">Whether the transaction holds the fence.</param>
+/// <param name="Stored">The record as the transaction sees it, or null if it has none.</param>
+internal readonly record struct ShortcutResult(bool IsFenced, StoredCommit? Stored);
