@@ -11,6 +11,8 @@ internal sealed partial class PostgreSqlDialect : Dialect
         " RETURNING CASE WHEN current_setting('synchronous_commit') = 'off' " +
         "THEN set_config('synchronous_commit', 'local', true) END";
 
+    private static readonly string FenceCreationLock = PostgresScripts.CreationLock("fence");
+
     public override SqlDialect Kind => SqlDialect.PostgreSql;
 
     public override string SelectTime => "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint";
@@ -46,12 +48,12 @@ internal sealed partial class PostgreSqlDialect : Dialect
     public override string CreateFenceTable(TableName table) =>
         CreateTable(
             table,
-            PostgresScripts.CreationLock("fence"),
+            FenceCreationLock,
             "election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL");
 
     /// <summary>It shares the fence's lock, because both statements may create the schema.</summary>
     public override string CreateCommitTable(TableName table) =>
-        CreateTable(table, PostgresScripts.CreationLock("fence"), DefineCommitColumns("text NOT NULL", "text NOT NULL"));
+        CreateTable(table, FenceCreationLock, DefineCommitColumns("text NOT NULL", "text NOT NULL"));
 
     /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
     public override string CheckTransaction(TableName table) => "SAVEPOINT election_fence";

@@ -22,7 +22,7 @@ internal sealed class FenceSequence(FenceTable fence, Term term, OnceCommit? onc
         token => fence.Connection.BeginTransactionAsync(token).AsTask(), transaction => transaction, cancellationToken);
 
     /// <summary>Returns a transaction that holds the fence. After an exception, no transaction is open.</summary>
-    /// <param name="begin">Begins a transaction on the fence's connection. It may be called twice.</param>
+    /// <param name="begin">Begins a transaction on the fence's connection. It is called again if a table is missing.</param>
     /// <param name="unwrap">Returns the driver's transaction.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StaleTermException">A newer term has written.</exception>
@@ -42,16 +42,25 @@ internal sealed class FenceSequence(FenceTable fence, Term term, OnceCommit? onc
 
         async Task<bool> TryShortcutAsync(DbTransaction transaction)
         {
-            (IsAnnounced, var stored) = await shortcut.TryFenceAsync(transaction, term, record, cancellationToken);
-            if (stored is not null)
-                once!.OnRecorded(stored);
+            if (await shortcut.TryFenceAsync(transaction, term, record, cancellationToken) is not { } result)
+                return false;
 
-            return IsAnnounced;
+            if (!result.IsFenced)
+                return await WaitAndRecordAsync(transaction);
+
+            IsAnnounced = true;
+            once?.OnRecorded(result.Stored!);
+            return true;
         }
 
         async Task<bool> FenceAsync(DbTransaction transaction)
         {
             await fence.LimitIdleTimeAsync(transaction, ResetsIdleTime, cancellationToken);
+            return await WaitAndRecordAsync(transaction);
+        }
+
+        async Task<bool> WaitAndRecordAsync(DbTransaction transaction)
+        {
             IsAnnounced = await fence.AdvanceAsync(transaction, term, cancellationToken);
             once?.OnRecorded(await commits!.RecordAsync(transaction, record!, cancellationToken));
             return true;

@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using System.Net.Sockets;
 using AspireElection.Stores;
 
 namespace AspireElection.Fencing;
@@ -17,14 +18,15 @@ internal sealed class IdleTimeoutWatch(DbConnection connection, TimeSpan limit, 
     /// <summary>Returns an error that names the option, or null. Call it before the connection is closed.</summary>
     public DbException? Explain(Exception failure)
     {
-        var cause = ListCauses(failure).OfType<DbException>().FirstOrDefault();
+        var cause = ListCauses(failure).FirstOrDefault(each => each is DbException or IOException or SocketException);
         if (cause is null or IdleTimeoutException || limit == Timeout.InfiniteTimeSpan)
             return null;
 
         // MySQL and MariaDB only close the connection, and the message of PostgreSQL may not arrive either.
-        var isCertain = cause.SqlState == PostgresIdleTimeout;
+        var state = (cause as DbException)?.SqlState;
+        var isCertain = state == PostgresIdleTimeout;
         var isPossible = connection.State != ConnectionState.Open && clock.GetElapsedTime(_startedAt) >= limit &&
-            cause.SqlState is null or "HY000";
+            state is null or "HY000";
         if (!isCertain && !isPossible)
             return null;
 
@@ -33,7 +35,7 @@ internal sealed class IdleTimeoutWatch(DbConnection connection, TimeSpan limit, 
             FormattableString.Invariant($"{limit.TotalSeconds} s. Move slow calls out of the transaction, or raise ") +
             $"{nameof(SqlFenceOptions)}.{nameof(SqlFenceOptions.IdleTimeout)} ({UntrustedText.Line(cause.Message)})",
             failure,
-            cause);
+            cause as DbException);
     }
 
     private static IEnumerable<Exception> ListCauses(Exception failure)
@@ -42,11 +44,11 @@ internal sealed class IdleTimeoutWatch(DbConnection connection, TimeSpan limit, 
             yield return cause;
     }
 
-    private sealed class IdleTimeoutException(string message, Exception inner, DbException cause)
+    private sealed class IdleTimeoutException(string message, Exception inner, DbException? cause)
         : DbException(message, inner)
     {
-        public override string? SqlState => cause.SqlState;
+        public override string? SqlState => cause?.SqlState;
 
-        public override bool IsTransient => cause.IsTransient;
+        public override bool IsTransient => cause?.IsTransient == true;
     }
 }

@@ -145,7 +145,7 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         {
             await CommitAsOwnerAsync(cancellationToken);
         }
-        catch (DbException failure) when (Explain(failure) is { } explained)
+        catch (Exception failure) when (Explain(failure) is { } explained)
         {
             throw explained;
         }

@@ -16,8 +16,8 @@ internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect diale
             ? new(fence, dialect, fence.Connection)
             : null;
 
-    /// <summary>If the transaction is not fenced, it must be rolled back.</summary>
-    public async Task<ShortcutResult> TryFenceAsync(
+    /// <summary>Returns null if a statement has failed, so that the transaction must be rolled back.</summary>
+    public async Task<ShortcutResult?> TryFenceAsync(
         DbTransaction transaction, Term term, CommitRecord? record, CancellationToken cancellationToken)
     {
         await using var batch = connection.CreateBatch();
@@ -40,7 +40,7 @@ internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect diale
             await using var results = await batch.ExecuteReaderAsync(cancellationToken);
             var rows = await results.ReadAllResultsAsync(cancellationToken);
             if (!rows.Exists(row => row is [PostgreSqlDialect.Fenced]))
-                return default;
+                return new(IsFenced: false, Stored: null);
 
             return new(IsFenced: true, table is null ? null : new(table, (string)rows[^1][0], (long)rows[^1][1]));
         }
@@ -48,7 +48,7 @@ internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect diale
             PostgresFenceHolders.IsRefusal(exception) ||
             dialect.Classify(exception) is SqlFailure.MissingTable or SqlFailure.Conflict)
         {
-            return default;
+            return null;
         }
     }
 
@@ -70,4 +70,4 @@ internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect diale
 
 /// <param name="IsFenced">Whether the transaction holds the fence.</param>
 /// <param name="Stored">The record as the transaction sees it, or null if it has none.</param>
-internal readonly record struct ShortcutResult(bool IsFenced, StoredCommit? Stored);
+internal sealed record ShortcutResult(bool IsFenced, StoredCommit? Stored);

@@ -16,6 +16,10 @@ public abstract partial class ContextFenceTests
     [InlineData(FaultPoint.AfterCommit)]
     public async Task Only_the_first_call_for_an_occurrence_commits_also_if_its_strategy_retries(FaultPoint fault)
     {
+        // A transaction that finds no tables may be begun twice.
+        await using var setup = CreateContext();
+        await setup.Database.CommitOnceAsync(
+            _leader.CreateJobContext(), new() { Name = "setup" }, _ => Task.CompletedTask);
         await using var db = CreateContext(retries: true);
         _faults.Next = fault;
 

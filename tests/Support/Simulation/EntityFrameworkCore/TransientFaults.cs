@@ -16,6 +16,8 @@ public enum FaultPoint
 /// <summary>Fails once at a point of a transaction, with an error that <see cref="Strategy"/> retries.</summary>
 internal sealed class TransientFaults : DbTransactionInterceptor, IDbCommandInterceptor
 {
+    private bool _isRetryNext;
+
     public FaultPoint Next { get; set; }
 
     /// <summary>Runs before the transaction of the second attempt, and outside its strategy.</summary>
@@ -29,7 +31,8 @@ internal sealed class TransientFaults : DbTransactionInterceptor, IDbCommandInte
         InterceptionResult<DbTransaction> result,
         CancellationToken cancellationToken = default)
     {
-        if (++Transactions == 2 && BeforeRetry is not null)
+        Transactions++;
+        if (Interlocked.Exchange(ref _isRetryNext, false) && BeforeRetry is not null)
             await IsolatedTask.Start(() => Task.WhenAny(BeforeRetry())).Unwrap();
         return result;
     }
@@ -68,6 +71,7 @@ internal sealed class TransientFaults : DbTransactionInterceptor, IDbCommandInte
         if (Next != point)
             return;
         Next = FaultPoint.None;
+        _isRetryNext = true;
         throw new TimeoutException("The connection was lost.");
     }
 
