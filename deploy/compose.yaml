@@ -6,11 +6,11 @@
 #
 # Every Compose command needs the password, so it is easier to put it into a .env file next to this one.
 #
-#   http://localhost:8080            the election page
+#   http://localhost:8080            the election page, which opens with the link that it prints on every start
 #   http://localhost:8081/products   the products from worker-1; the other workers are at 8082 and 8083
 #   http://localhost:18888           the Aspire dashboard, which logs a new login link on every start:
 #
-#   docker compose -f deploy/compose.yaml logs aspire
+#   docker compose -f deploy/compose.yaml logs aspire dashboard
 
 x-password: &password ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD, or write it into the file .env beside compose.yaml}
 

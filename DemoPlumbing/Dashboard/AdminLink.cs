@@ -6,13 +6,19 @@ namespace AspireElection.Dashboard;
 
 /// <summary>
 /// Keeps the configured admin link single-use across restarts. Its use leaves an empty file, and a process that finds
-/// the file accepts a new token instead.
+/// the file accepts a new token instead. So does a page that other machines can reach, if no token is configured.
 /// </summary>
 internal sealed class AdminLink
 {
     public AdminLink(DashboardSettings settings)
     {
         Tokens = settings.Admin;
+        if (settings.IsPublic && Tokens.Reader is null)
+        {
+            NewToken = CreateToken();
+            Tokens = new(null, null) { Reader = NewToken };
+        }
+
         if (Tokens.Missing.Count > 0 || settings.UsedLinksFolder is not { } folder)
             return;
 
@@ -20,7 +26,7 @@ internal sealed class AdminLink
         var file = Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(link)));
         if (File.Exists(file))
         {
-            NewToken = RandomNumberGenerator.GetHexString(32, lowercase: true);
+            NewToken = CreateToken();
             Tokens = new(NewToken, Tokens.Workers);
         }
         else
@@ -32,8 +38,10 @@ internal sealed class AdminLink
     /// <summary>The tokens that this process accepts.</summary>
     public AdminTokens Tokens { get; }
 
-    /// <summary>The token that replaces a used one, or null if the configured token applies.</summary>
+    /// <summary>The token that replaces a used or missing one, or null if the configured token applies.</summary>
     public string? NewToken { get; }
+
+    private static string CreateToken() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     private static void RecordUse(string file)
     {

@@ -18,7 +18,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
 
     /// <summary>The setting for the token in the election page's admin link.</summary>
     public static readonly Setting PageToken = new(null, PageSettings.PageToken, "",
-        "token of the admin link, which unlocks failover tests; at least 16 characters; requires ELECTION_ADMIN_TOKEN")
+        "token of the admin link, at least 16 characters; with ELECTION_ADMIN_TOKEN, it unlocks failover tests; " +
+        "if other machines can reach the page, it only admits readers")
     { IsSecret = true };
 
     /// <summary>The admin token of the workers.</summary>
@@ -79,8 +80,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     public string? GivenElection { get; private init; }
 
     /// <summary>
-    /// Whether other machines can reach the election page. If so, failover tests are disabled and the admin tokens are
-    /// discarded.
+    /// Whether other machines can reach the election page. If so, failover tests are disabled, and the admin link only
+    /// admits readers.
     /// </summary>
     public bool IsPublic { get; private init; }
 
@@ -176,7 +177,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 IsPublic = isPublic,
                 Hosts = hosts,
                 AllowedWorkerHosts = workerHosts,
-                Admin = isPublic ? new AdminTokens(null, null) : admin,
+                Admin = isPublic ? new AdminTokens(null, null) { Reader = admin.Page } : admin,
                 UsedLinksFolder = FindUsedLinksFolder(given[UsedLinks]?.Text),
                 Aspire = new AspireLink(aspire, given[s_workerResource]?.Text ?? s_workerResource.Default),
                 GivenElection = source is null ? null : elections[0],

@@ -79,8 +79,12 @@ internal static class Demo
             $"Election page for {string.Join(", ", settings.Elections)} ({settings.Store.Description}): " +
             $"{string.Join(" ", app.Urls)}");
         if (app.Services.GetRequiredService<AdminLink>().NewToken is { } token)
-            Console.WriteLine($"dashboard-admin: {app.Urls.First()}/admin?token={token}");
+            Console.WriteLine($"dashboard-admin: {ToBrowserAddress(app.Urls.First())}/admin?token={token}");
     }
+
+    private static string ToBrowserAddress(string url) => url
+        .Replace("//[::]", "//localhost", StringComparison.Ordinal)
+        .Replace("//0.0.0.0", "//localhost", StringComparison.Ordinal);
 
     private static bool IsPartOfObserver(Type type) =>
         type.Assembly == typeof(Candidate).Assembly || type.Assembly == typeof(ElectionPage).Assembly ||

@@ -29,7 +29,11 @@ public static class ElectionDashboardExtensions
         ArgumentNullException.ThrowIfNull(app);
         // The demo registers a page for elections in which its host takes no part.
         if (app.ServiceProvider.GetService<ElectionPage>() is { } registered)
-            return app.MapPage(pattern, registered);
+        {
+            var standalone = app.MapPage(pattern, registered);
+            standalone.RestrictRemoteReaders(policy, registered.Get<PageSettings>());
+            return standalone;
+        }
 
         var candidates = app.ServiceProvider.GetService<Elections>()?.Candidates ?? [];
         if (candidates.Count == 0)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using AspireElection.Hosting;
 using AspireElection.Resources;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
@@ -79,6 +80,8 @@ public static class ElectionResourceExtensions
         var parameter = builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true);
         builder.Services.SuppressDashboardRequestLogs();
         builder.Services.AddHostedService<RowPublisher>();
+        builder.Services.Replace(
+            ServiceDescriptor.Singleton(new DistributedApplicationModel(new ResourcesWithRows(builder.Resources))));
         elections = new(new ReplicaListener(token, TimeProvider.System), project.AddMigrationsCheck());
         // AddHostedService would register only one WorkerRoles service, but each project needs a separate one.
         builder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
@@ -99,7 +102,7 @@ public static class ElectionResourceExtensions
                     return;
                 context.EnvironmentVariables[AppHostProtocol.EndpointVariable] = $"{elections.Listener.Endpoint}";
                 context.EnvironmentVariables[AppHostProtocol.ReplicaVariable] = ReplicaNameTemplate;
-                if (FindDashboardUrl(builder) is { } dashboard)
+                if (AspireDashboard.FindUrl(AspireDashboard.Find(builder.Resources)) is { } dashboard)
                     context.EnvironmentVariables[AppHostProtocol.DashboardVariable] = dashboard;
             })
             .WithElection(election, store?.Resource, elections);
@@ -116,14 +119,6 @@ public static class ElectionResourceExtensions
         project.AddCommands(elections);
         return project;
     }
-
-    /// <summary>Returns null if the AppHost runs without a dashboard. The URL has no login token.</summary>
-    private static string? FindDashboardUrl(IDistributedApplicationBuilder builder) => builder.Resources
-        .Where(resource => resource.Name == "aspire-dashboard")
-        .SelectMany(dashboard => dashboard.Annotations.OfType<EndpointAnnotation>())
-        .Where(endpoint => endpoint.Name is "https" or "http")
-        .Select(endpoint => endpoint.AllocatedEndpoint?.UriString)
-        .FirstOrDefault(url => url is not null);
 
     private static MigrationsCheck AddMigrationsCheck<T>(this IResourceBuilder<T> project)
         where T : IResource

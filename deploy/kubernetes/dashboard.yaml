@@ -1,5 +1,7 @@
 # The read-only election page. To open it:
-#   kubectl port-forward service/dashboard 8080:80     and open http://localhost:8080
+#   kubectl port-forward service/dashboard 8080:80
+#   kubectl logs deployment/dashboard                  and open the link after dashboard-admin:
+# For a link that outlasts a restart and stays out of the log, set DASHBOARD_ADMIN_TOKEN from a secret.
 # Behind an ingress, also set DASHBOARD_HOSTS to the page's host name. workers.yaml describes the secrets.
 apiVersion: apps/v1
 kind: Deployment

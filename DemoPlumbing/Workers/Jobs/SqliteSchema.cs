@@ -12,7 +12,7 @@ namespace AspireElection.Workers.Jobs;
 internal sealed partial class SqliteSchema(DbDataSource database, ILogger<SqliteSchema> logger)
 {
     /// <summary>
-    /// Replaces the three released files, and records them as applied. It also accepts a database that has the
+    /// Replaces the released files, and records them as applied. It also accepts a database that has the
     /// products without that record.
     /// </summary>
     private const string BuiltInScript = """
@@ -26,11 +26,13 @@ internal sealed partial class SqliteSchema(DbDataSource database, ILogger<Sqlite
         INSERT INTO products (name, price_cents)
         SELECT * FROM (VALUES ('Ballot box', 4900), ('Fencing mask', 12900), ('Hourglass', 1900), ('Padlock', 900))
         WHERE NOT EXISTS (SELECT * FROM products);
+        CREATE TABLE invoices (tenant TEXT NOT NULL, occurrence TEXT NOT NULL);
         CREATE TABLE applied_files (file TEXT PRIMARY KEY, checksum TEXT NOT NULL);
         INSERT INTO applied_files VALUES
             ('0001_products.sql', '793a8d05169b9aee'),
             ('0002_first_products.sql', '9875101d35c3e76c'),
-            ('0003_products_by_update.sql', '873c68c5464fef3b');
+            ('0003_products_by_update.sql', '873c68c5464fef3b'),
+            ('0004_invoices.sql', '6c913db3ab55ea19');
         """;
 
     /// <summary>Applies the pending files in one transaction.</summary>

@@ -59,6 +59,8 @@ internal sealed class WorkerSettings
     /// <summary>The connection string of the SQLite database that holds the products, or null.</summary>
     public string? Sqlite { get; init; }
 
+    public bool HasDatabase => Store.Addresses.Postgres is not null || Sqlite is not null;
+
     /// <summary>The token that authorizes failover tests, or null if they are disabled.</summary>
     public string? AdminToken { get; init; }
 }

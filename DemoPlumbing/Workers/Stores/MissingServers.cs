@@ -42,7 +42,7 @@ internal static class MissingServers
     private static string? DescribeMissing(WorkerSettings settings) => settings switch
     {
         { Store.Addresses.Redis: null } => "This worker has no cache; set ConnectionStrings__redis",
-        { Store.Addresses.Postgres: null, Sqlite: null } => "This worker has no database; set DATABASE_URL",
+        { HasDatabase: false } => "This worker has no database; set DATABASE_URL",
         _ => null,
     };
 

@@ -66,7 +66,7 @@ internal static class PageEndpoints
         var view =
             PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());
         var key = await page.Get<AdminSession>().GetKeyAsync(http);
-        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, page.Get<ElectionMonitors>());
+        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, page);
         return await page.RenderAsync<Page>(
             view.Error is null ? StatusCodes.Status200OK : StatusCodes.Status400BadRequest,
             (nameof(Page.View), view),

@@ -1,8 +1,10 @@
+using AspireElection.Dashboard.Access;
+using AspireElection.Dashboard.Commands;
 using Microsoft.AspNetCore.Authorization;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Decides who may read an embedded election page, which shows errors, tenant keys and addresses.</summary>
+/// <summary>Decides who may read an election page, which shows errors, tenant keys and addresses.</summary>
 internal static class PageReaders
 {
     private const string Undecided =
@@ -16,9 +18,27 @@ internal static class PageReaders
     /// </summary>
     public static void RestrictReaders(this IEndpointConventionBuilder page, string? policy, IServiceProvider services)
     {
-        if (services.GetService<IHostEnvironment>()?.IsDevelopment() == true)
+        if (services.GetService<IHostEnvironment>()?.IsDevelopment() != true)
+            page.RequireReaders(policy, _ => false, Undecided);
+    }
+
+    /// <summary>
+    /// In any environment, restricts a standalone page that other machines can reach in the same way, and also admits
+    /// the browsers that have opened its admin link.
+    /// </summary>
+    public static void RestrictRemoteReaders(this RouteGroupBuilder page, string? policy, PageSettings settings)
+    {
+        if (!settings.IsPublic)
             return;
 
+        var link = new ReaderLink(settings.Admin.Reader);
+        page.MapGet(CommandEndpoints.AdminPath, link.Redeem).AllowAnonymous();
+        page.RequireReaders(policy, link.Admits, ReaderLink.Refusal);
+    }
+
+    private static void RequireReaders(
+        this IEndpointConventionBuilder page, string? policy, Func<HttpRequest, bool> admits, string refusal)
+    {
         // The application adds its conventions after mapping the page, possibly to an enclosing group.
         page.Finally(endpoint =>
         {
@@ -32,14 +52,15 @@ internal static class PageReaders
             }
 
             var next = endpoint.RequestDelegate!;
-            endpoint.RequestDelegate = http => RequireFallbackPolicyAsync(http, next);
+            endpoint.RequestDelegate = http =>
+                admits(http.Request) ? next(http) : RequireFallbackPolicyAsync(http, next, refusal);
         });
     }
 
     private static bool HasAuthorization(IEnumerable<object> metadata) => metadata.Any(item =>
         item is IAllowAnonymous or IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData);
 
-    private static async Task RequireFallbackPolicyAsync(HttpContext http, RequestDelegate next)
+    private static async Task RequireFallbackPolicyAsync(HttpContext http, RequestDelegate next, string refusal)
     {
         // A final convention of the application runs after the page's, and may have added authorization.
         if (HasAuthorization(http.GetEndpoint()!.Metadata))
@@ -57,6 +78,6 @@ internal static class PageReaders
             return;
         }
 
-        await Results.Text(Undecided, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(http);
+        await Results.Text(refusal, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(http);
     }
 }

@@ -10,6 +10,15 @@ internal static class JobDisplay
     private const int MaxPreviewLength = 160;
     private const int MaxNames = 5;
 
+    private static readonly TimeSpan MinShownInterval = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// Whether a job's times change so rarely that its row can show them. Whenever any row changes, the Aspire
+    /// dashboard rebuilds the open menu, and loses a click that is on its way.
+    /// </summary>
+    public static bool ShowsTimes(JobReport job, DateTimeOffset now) =>
+        job.NextRun is not { } next || next - (job.LastRun ?? now) >= MinShownInterval;
+
     /// <summary>Aspire reserves "Waiting" for a resource whose dependencies have not started.</summary>
     public static string State(JobReport job, string? problem) => job.Status switch
     {
@@ -25,7 +34,8 @@ internal static class JobDisplay
     public static string Summary(JobReport job, string? problem, DateTimeOffset now)
     {
         var text = problem is null || job.Status == "Failed" ? job.Error ?? problem : problem;
-        var next = Time(job.NextRun, job.NextRun - now < TimeSpan.FromDays(1) ? "HH:mm:ss" : "MMM d, HH:mm");
+        var format = job.NextRun - now < TimeSpan.FromDays(1) ? "HH:mm:ss" : "MMM d, HH:mm";
+        var next = ShowsTimes(job, now) ? Time(job.NextRun, format) : null;
         string?[] parts =
         [
             State(job, problem),
@@ -38,13 +48,16 @@ internal static class JobDisplay
         return string.Join(" · ", parts.OfType<string>());
     }
 
-    public static ResourcePropertySnapshot[] Properties(JobReport job) =>
+    public static ResourcePropertySnapshot[] Properties(JobReport job, DateTimeOffset now) =>
     [
         Row.Property("election.job.status", "Status", job.Status),
         Row.Property("election.job.schedule", "Schedule", job.Schedule),
         Row.Property("election.job.node", "Node", job.Node),
         Row.Property("election.job.detail", "Detail", job.Detail),
-        Row.Property("election.job.nextRun", "Next run", Time(job.NextRun, "yyyy-MM-dd HH:mm:ss zzz")),
+        Row.Property(
+            "election.job.nextRun",
+            "Next run",
+            ShowsTimes(job, now) ? Time(job.NextRun, "yyyy-MM-dd HH:mm:ss zzz") : null),
         Row.Property("election.job.lastError", "Last error", job.Error),
     ];
 

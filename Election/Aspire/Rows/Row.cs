@@ -1,8 +1,9 @@
+using AspireElection.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Resources;
 
-/// <summary>A resource outside the application model, so that it is neither started nor published.</summary>
+/// <summary>A resource that the application has not declared, so that it is neither started nor published.</summary>
 internal sealed class Row(string name) : Resource(name)
 {
     public const string Unknown = "Unknown", NoLeader = "No leader", Blocked = "Blocked";
@@ -38,12 +39,21 @@ internal sealed class Row(string name) : Resource(name)
         Annotations.Add(new ResourceCommandAnnotation(
             command,
             label,
-            _ => Enabled.Contains(command) ? ResourceCommandState.Enabled : ResourceCommandState.Disabled,
+            _ => StateOf(command),
             context => run(command, context.CancellationToken),
             displayDescription: null,
             arguments: null,
             confirmationMessage: null,
             icon,
             IconVariant.Regular,
-            isHighlighted: Annotations.Count == 0));
+            isHighlighted: command != AppHostProtocol.Cancel));
+
+    /// <summary>A row has two buttons, so Pause and Resume share one. Unlike a menu, it loses no click.</summary>
+    private ResourceCommandState StateOf(string command) => command switch
+    {
+        _ when Enabled.Contains(command) => ResourceCommandState.Enabled,
+        AppHostProtocol.Resume => ResourceCommandState.Hidden,
+        AppHostProtocol.Pause when Enabled.Contains(AppHostProtocol.Resume) => ResourceCommandState.Hidden,
+        _ => ResourceCommandState.Disabled,
+    };
 }

@@ -21,17 +21,27 @@ internal sealed class RowPublisher(
     {
         var names = new RowNames(model.Resources);
         var page = Uri.TryCreate(configuration[PageSetting], UriKind.Absolute, out var url) ? url : null;
+        var dashboard = AspireDashboard.Find(model.Resources);
+        var links = new RowLinks(page, () => AspireDashboard.FindUrl(dashboard));
         return Task.WhenAll(ProjectElections.Of(model.Resources).Select(PublishAsync));
 
         async Task PublishAsync(ElectionState election)
         {
-            var rows = new ElectionRows(election, names, notifications, consoles, logger, TimeProvider.System, page);
+            var rows = new ElectionRows(
+                election, names, notifications, consoles, logger, TimeProvider.System, links, AddToModel);
             var reports = Channel.CreateBounded<ReplicaReport?>(MaxQueuedReports);
             election.Changed += report => reports.Writer.TryWrite(report);
             await using var whenStopped = stoppingToken.Register(() => reports.Writer.Complete());
             await rows.UpdateAsync(null);
             await foreach (var report in reports.Reader.ReadAllAsync(CancellationToken.None))
                 await rows.UpdateAsync(report);
+        }
+
+        // A test has no dashboard, and may wait until every resource of the model is running, which a row is not.
+        void AddToModel(Row row)
+        {
+            if (dashboard is not null)
+                (model.Resources as ResourcesWithRows)?.AddRow(row);
         }
     }
 }

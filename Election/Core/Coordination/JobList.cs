@@ -108,6 +108,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             LastRun = latest?.LastRun,
             LastNode = latest?.LastNode,
             LastDurationMs = latest?.LastDurationMs,
+            Runs = all.Sum(each => each.State.Runs),
             // A key that has ended has no further success.
             LastSuccess = states.Where(state => !HasEnded(state)).Min(state => state.LastSuccess),
             NextRun = states.Min(state => state.NextRun),

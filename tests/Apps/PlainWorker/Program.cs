@@ -4,11 +4,14 @@ using AspireElection.Jobs;
 
 var builder = Host.CreateApplicationBuilder(args);
 var folder = builder.Configuration["Folder"]!;
-AddElection("shop")
+var shop = AddElection("shop")
     .AddMigrations<IConfiguration>((_, _) => WorkAsync("migrations"))
     .AddLeaderJob("report", JobSchedule.Cron("0 2 1 1 *"), (_, _) => WorkAsync("report"), JobRetry.Never)
     .AddLeaderJob("plain", JobSchedule.Manual, (_, token) => Task.Delay(Timeout.Infinite, token))
     .AddPartitionedJob("bill", JobSchedule.Manual, 4, (context, _) => WorkAsync($"bill-{context.Partition!.Key}"));
+if (builder.Configuration["ExtraJob"] is { } extra)
+    shop.AddLeaderJob(extra, JobSchedule.Manual, (_, _) => Task.CompletedTask);
+
 var mail = AddElection(builder.Configuration["SecondElection"] ?? "mail");
 if (File.Exists(Path.Combine(folder, "scheduler.enabled")))
     mail.AddHostedService<Scheduler>(options => options.StartsOncePerProcess = true);

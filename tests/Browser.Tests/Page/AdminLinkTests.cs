@@ -34,5 +34,27 @@ public sealed class AdminLinkTests
         await AspireRun.Expect(page.Locator(".health")).ToContainTextAsync("1 job paused");
     }
 
+    [Fact]
+    public async Task A_page_that_other_machines_can_reach_shows_job_errors_only_after_its_printed_link()
+    {
+        await using var demo = await LocalDemo.CreateAsync();
+        // The manifest sets a host name and no token.
+        demo.Variables["DASHBOARD_HOSTS"] = "elections.example.org";
+        demo.Variables["DASHBOARD_ADMIN_TOKEN"] = null;
+        await demo.StartPageAsync();
+        demo.StartWorker("n1");
+
+        var stranger = (await demo.OpenAsync(new Uri(demo.AdminLink, "/"))).Page;
+        await AspireRun.Expect(stranger.GetByText("opens only with its admin link")).ToBeVisibleAsync();
+
+        var reader = (await demo.OpenAsync(new Uri(await demo.WaitForLineAsync("dashboard-admin: ")))).Page;
+        Assert.DoesNotContain("token", reader.Url, StringComparison.Ordinal);
+        await AspireRun.Expect(reader.Locator("#link-text")).ToHaveTextAsync("live");
+        await reader.GetByRole(AriaRole.Link, new() { Name = "alerts", Exact = true }).ClickAsync();
+        await AspireRun.Expect(reader.Locator("#recent")).ToContainTextAsync("n1");
+        await AspireRun.Expect(PauseButton(reader)).ToHaveCountAsync(0);
+        Assert.Equal(403, (await stranger.GotoAsync(reader.Url))!.Status);
+    }
+
     private static ILocator PauseButton(IPage page) => page.GetByRole(AriaRole.Button, new() { Name = "Pause alerts" });
 }

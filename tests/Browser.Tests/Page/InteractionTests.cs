@@ -15,7 +15,7 @@ public sealed class InteractionTests(RedisRun run)
 
         await page.Page.GetByRole(AriaRole.Button, new() { Name = "Pause alerts" }).ClickAsync();
 
-        const string User = "UTC by a client without a user name";
+        const string User = "UTC by an admin of the election page";
         await AspireRun.Expect(page.Page.Locator(".facts")).ToContainTextAsync(User);
         await page.Page.GetByRole(AriaRole.Link, new() { Name = "Election page" }).ClickAsync();
         await AspireRun.Expect(page.Page.Locator(".jobs")).ToContainTextAsync(User);

@@ -10,6 +10,8 @@ namespace AspireElection.Tests.Page;
 /// </summary>
 internal sealed class LocalDemo : IAsyncDisposable
 {
+    public const string WorkersToken = "token-of-the-workers-of-a-test";
+
     private const string PageToken = "token-of-the-page-of-a-test";
     private const string PageName = "page";
 
@@ -25,6 +27,12 @@ internal sealed class LocalDemo : IAsyncDisposable
 
     /// <summary>The default is long, so that a lease does not expire on a busy machine.</summary>
     public string LeaseDuration { get; set; } = "30s";
+
+    /// <summary>Further environment variables of the processes that start afterward. Null removes one.</summary>
+    public Dictionary<string, string?> Variables { get; } = [];
+
+    /// <summary>The connection string of a database in the demo's folder.</summary>
+    public string Sqlite => $"Data Source={Path.Combine(folder.Path, "demo.db")};Pooling=false";
 
     public static async Task<LocalDemo> CreateAsync() => new(await Chromium.StartAsync());
 
@@ -52,6 +60,12 @@ internal sealed class LocalDemo : IAsyncDisposable
 
     public void StartWorker(string node) =>
         Start(node, "Workers", "--node-id", node, "--lease-duration", LeaseDuration);
+
+    public Task StopWorkerAsync(string node)
+    {
+        Signal.Send(processes[node].Id, Signal.Terminate);
+        return WaitForExitAsync(node);
+    }
 
     public async Task RestartPageAsync()
     {
@@ -86,7 +100,7 @@ internal sealed class LocalDemo : IAsyncDisposable
         folder.Dispose();
     }
 
-    private async Task StartPageAsync()
+    public async Task StartPageAsync()
     {
         Start(PageName, "Dashboard", "--port", $"{port}");
         await WaitForLineAsync("Election page for ");
@@ -106,9 +120,12 @@ internal sealed class LocalDemo : IAsyncDisposable
             {
                 ["DASHBOARD_ADMIN_TOKEN"] = PageToken,
                 ["DASHBOARD_USED_LINKS"] = Path.Combine(folder.Path, "links"),
-                ["ELECTION_ADMIN_TOKEN"] = "token-of-the-workers-of-a-test",
+                ["ELECTION_ADMIN_TOKEN"] = WorkersToken,
             },
         };
+        foreach (var (variable, value) in Variables)
+            start.Environment[variable] = value;
+
         var process = Process.Start(start)!;
         processes.Add(name, process);
         process.OutputDataReceived += (_, line) => output.Enqueue(line.Data ?? "");

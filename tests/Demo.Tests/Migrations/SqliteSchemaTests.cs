@@ -17,7 +17,7 @@ public sealed class SqliteSchemaTests : IDisposable
     [Fact]
     public async Task An_added_file_runs_once()
     {
-        var added = new SqlMigration("0004.sql", "UPDATE products SET price_cents = price_cents + 1;");
+        var added = new SqlMigration("0005.sql", "UPDATE products SET price_cents = price_cents + 1;");
         await MigrateAsync(added);
         await MigrateAsync(added);
 
@@ -26,7 +26,7 @@ public sealed class SqliteSchemaTests : IDisposable
     }
 
     [Theory]
-    [InlineData("0004.sql", "needs PostgreSQL")]
+    [InlineData("0005.sql", "needs PostgreSQL")]
     [InlineData("0001_products.sql", "differs from the version")]
     public async Task A_file_that_cannot_be_applied_fails_every_run_with_the_reason(string file, string reason)
     {

@@ -66,7 +66,7 @@ public sealed class NodesTests : PageTestBase
         await dashboard.PageAsync(
             "href=\"http://localhost:15080/traces/resource/worker-2\"",
             "href=\"http://localhost:15080/structuredlogs/resource/worker-2\"",
-            "href=\"http://localhost:15080/traces/resource/worker\"");
+            "href=\"http://localhost:15080/traces?resource=worker-2\"");
         var plain = await DashboardAsync();
         Assert.DoesNotContain("/traces/resource/", await plain.PageAsync("worker-2 has led"), StringComparison.Ordinal);
     }

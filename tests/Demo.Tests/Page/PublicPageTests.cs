@@ -1,6 +1,8 @@
 using System.Net;
 using AspireElection.Dashboard;
 using AspireElection.Dashboard.Nodes;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Page;
 
@@ -9,21 +11,50 @@ namespace AspireElection.Tests.Page;
 public sealed class PublicPageTests : PageTestBase
 {
     private const string AllInterfaces = "ASPNETCORE_HTTP_PORTS=0";
+    private const string Token = "0123456789abcdef";
+
+    [Fact]
+    public async Task Public_page_refuses_every_route_except_its_probes_without_the_admin_link()
+    {
+        await LeaderAsync();
+        var dashboard = await StartAsync();
+        using var stranger = new HttpClient { BaseAddress = dashboard.Http.BaseAddress };
+        var routes = dashboard.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+            .Select(endpoint => endpoint.RoutePattern.RawText!);
+
+        foreach (var route in routes.Prepend("/admin?token=fedcba9876543210"))
+        {
+            using var response = await stranger.GetAsync(route, HttpCompletionOption.ResponseHeadersRead);
+            var expected = route is "/health" or "/alive" ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
+            Assert.Equal((route, expected), (route, response.StatusCode));
+        }
+    }
+
+    [Fact]
+    public async Task Public_page_admits_a_reader_of_another_replica_only_if_both_have_the_same_token()
+    {
+        var first = await StartAsync();
+        var second = await StartAsync();
+        var other = await DashboardAsync(null, AllInterfaces, "DASHBOARD_ADMIN_TOKEN=fedcba9876543210");
+
+        Assert.Equal(HttpStatusCode.OK, await ReadAsync(second));
+        Assert.Equal(HttpStatusCode.Forbidden, await ReadAsync(other));
+
+        async Task<HttpStatusCode> ReadAsync(DashboardInProcess replica) =>
+            (await first.Http.GetAsync($"http://127.0.0.1:{replica.Http.BaseAddress!.Port}/")).StatusCode;
+    }
 
     [Fact]
     public async Task Public_page_has_no_failover_tests_and_queries_no_workers()
     {
         await LeaderAsync();
-        var dashboard =
-            await StartAsync("DASHBOARD_ADMIN_TOKEN=0123456789abcdef", "ELECTION_ADMIN_TOKEN=0123456789abcdef");
+        var dashboard = await StartAsync($"ELECTION_ADMIN_TOKEN={Token}");
         var page = await dashboard.PageAsync(
             "n1 has led",
             "so it is read-only",
             "It queries no workers for version and store latency",
             "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
         Assert.DoesNotContain("run-a-drill", page, StringComparison.Ordinal);
-        Assert.Equal(
-            HttpStatusCode.NotFound, (await dashboard.Http.GetAsync("/admin?token=0123456789abcdef")).StatusCode);
         using var form = new FormUrlEncodedContent([]);
         Assert.Equal(HttpStatusCode.NotFound, (await dashboard.Http.PostAsync("/drills", form)).StatusCode);
     }
@@ -82,9 +113,10 @@ public sealed class PublicPageTests : PageTestBase
 
     private async Task<DashboardInProcess> StartAsync(params string[] variables)
     {
-        var dashboard = await DashboardAsync(null, [AllInterfaces, .. variables]);
+        var dashboard = await DashboardAsync(null, [AllInterfaces, $"DASHBOARD_ADMIN_TOKEN={Token}", .. variables]);
         // The page listens on all interfaces, and the test connects through loopback.
         dashboard.Http.BaseAddress = new Uri($"http://127.0.0.1:{dashboard.Http.BaseAddress!.Port}");
+        (await dashboard.Http.GetAsync($"/admin?token={Token}")).EnsureSuccessStatusCode();
         return dashboard;
     }
 }

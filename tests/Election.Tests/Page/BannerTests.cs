@@ -29,7 +29,9 @@ public sealed class BannerTests
             () => page,
             TimeSpan.FromMinutes(1));
 
-        Assert.Matches("b: The job 'sync' is overdue by [0-9]+ s for '0'", WebUtility.HtmlDecode(page));
+        Assert.Matches(
+            @"b: The job 'sync' is overdue for '0'\. Overdue by <span data-tick=""for""[^>]+>[0-9.]+ s",
+            WebUtility.HtmlDecode(page));
     }
 
     [Fact]

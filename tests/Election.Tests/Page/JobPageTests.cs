@@ -78,7 +78,8 @@ public sealed class JobPageTests : IAsyncDisposable
         var response = await _replicas.PostAsync(two, "drills", form, SameOrigin);
 
         Assert.Equal(303, response.Status);
-        await ReadAsync(one, response.Location!, "The request to retry invoices was accepted.", "Unfinished runs");
+        var shown = local.ToString(local.Second == 0 ? "d MMM HH:mm" : "d MMM HH:mm:ss", CultureInfo.InvariantCulture);
+        await ReadAsync(one, response.Location!, $"The request to retry invoices for {shown} ", "Unfinished runs");
         await Wait.UntilAsync(
             async () => !(await ReadAsync(one, PageOf("invoices"))).Contains(form["retry-job"]), "the run is gone");
         Assert.Single(_succeeded, run => run == time);

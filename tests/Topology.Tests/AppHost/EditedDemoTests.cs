@@ -56,7 +56,7 @@ public sealed class EditedDemoTests : IDisposable
         demo.Replace(Worker, "\"cache-warming\"", "\"catalog\"");
         demo.Replace(Worker, "\"leader-election-demo\"", "\"shop\", options => options.Priority = 7");
         demo.Write("Workers/appsettings.Development.json", """{ "AspireElection": { "LeaseDuration": "30m" } }""");
-        demo.Write("Workers/Migrations/0004_tea.sql", "INSERT INTO products (name, price_cents) VALUES ('Tea', 1);");
+        demo.Write("Workers/Migrations/0005_tea.sql", "INSERT INTO products (name, price_cents) VALUES ('Tea', 1);");
     }
 
     private void AddReader()

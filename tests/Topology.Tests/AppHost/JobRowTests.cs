@@ -14,6 +14,7 @@ public sealed class JobRowTests : IAsyncDisposable
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("election-rows-");
     private readonly CancellationTokenSource timeout = new(TimeSpan.FromMinutes(4));
     private DistributedApplication app = null!;
+    private bool hasDashboard;
 
     public async ValueTask DisposeAsync()
     {
@@ -66,7 +67,7 @@ public sealed class JobRowTests : IAsyncDisposable
             "shop", row => row.Snapshot.State?.Style == KnownResourceStateStyles.Success, timeout.Token);
         Assert.True((await app.RunJobAsync("shop", "migrations")).Succeeded);
         Assert.Equal("The <b>bill-2</b> server is down.", (await app.RunJobAsync("shop", "bill")).Error);
-        await UntilAsync("bill", "election.job.detail", "4 partitions, 0 running, 1 failed");
+        await UntilAsync("bill", "election.job.detail", "4 partitions, 1 failed");
         await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);
         await Assert.ThrowsAsync<ArgumentException>("job", () => app.RunJobAsync("shop", "reprot"));
         await Assert.ThrowsAsync<ArgumentException>("election", () => app.WaitForLeaderAsync("shpo"));
@@ -144,23 +145,60 @@ public sealed class JobRowTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_second_project_in_the_election_is_reported_unless_it_only_observes(bool isObserver)
+    [InlineData(null, false, false)]
+    [InlineData("audit", false, true)]
+    [InlineData("audit", true, false)]
+    public async Task A_second_project_in_the_election_is_reported_only_if_it_campaigns_with_other_work(
+        string? extraJob, bool isObserver, bool isReported)
     {
         await StartAsync(builder => builder.AddDotnetProject("second", PlainWorker)
             .WithEnvironment("Folder", folder.FullName)
+            .WithEnvironment(extraJob is null ? "Unused" : "ExtraJob", extraJob)
             .WithEnvironment("AspireElection__Observer", isObserver.ToString())
             .WithElection("shop"));
 
         await UntilAsync("second", "election.role", isObserver ? "observer" : "follower", "leader");
-        await app.RunJobAsync("shop", "report");
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("second", timeout.Token);
+        var successor = await app.ResignLeaderAsync("shop");
 
-        var row = await app.ResourceNotifications.WaitForResourceAsync(
-            "shop", e => isObserver || e.Snapshot.HealthReports.Length > 0, timeout.Token);
-        var warnings = row.Snapshot.HealthReports.Select(report => report.Description!).ToList();
-        Assert.Equal(!isObserver, warnings.Exists(warning => warning.Contains("'plain' and 'second'")));
-        Assert.Equal(!isObserver, warnings.Exists(warning => warning.Contains("right if both have the same work")));
+        var row = isReported
+            ? await UntilUnhealthyAsync("shop", "only 'second' has audit")
+            : await UntilAsync("shop", "election.leader", successor);
+        Assert.Equal(isReported ? 1 : 0, row.Snapshot.HealthReports.Length);
+    }
+
+    [Fact]
+    public async Task The_runs_of_a_frequent_job_do_not_change_the_text_or_the_times_of_its_row()
+    {
+        await StartAsync(builder => builder.CreateResourceBuilder<DotnetProjectResource>("plain")
+            .WithReplicas(1)
+            .WithEnvironment("AspireElection__Jobs__report__Schedule", "1s"));
+        await UntilAsync("report", "election.job.node", "node");
+        var first = await app.ResourceNotifications.WaitForResourceAsync("report", IsScheduled, timeout.Token);
+
+        var log = app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync("report");
+        await log.SelectMany(batch => batch).Take(8).CountAsync(timeout.Token);
+
+        var later = await app.ResourceNotifications.WaitForResourceAsync("report", IsScheduled, timeout.Token);
+        Assert.Equal(first.Snapshot.Properties.AsEnumerable(), later.Snapshot.Properties);
+        Assert.Equal(first.Snapshot.StartTimeStamp, later.Snapshot.StartTimeStamp);
+
+        static bool IsScheduled(ResourceEvent row) => row.Snapshot.State?.Text == "Scheduled";
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_model_in_which_the_CLI_finds_resources_has_the_rows_only_with_a_dashboard(bool hasDashboard)
+    {
+        this.hasDashboard = hasDashboard;
+        await StartAsync(builder => builder.CreateResourceBuilder<DotnetProjectResource>("plain").WithReplicas(1));
+        var resources = app.Services.GetRequiredService<DistributedApplicationModel>().Resources;
+
+        await UntilAsync("report", "election.job", "report");
+
+        Assert.Equal(hasDashboard, resources.TryGetByName("shop", out _));
+        Assert.Equal(hasDashboard, resources.ToList().Exists(resource => resource.Name == "report"));
     }
 
     [Fact]
@@ -172,7 +210,10 @@ public sealed class JobRowTests : IAsyncDisposable
         await StartAsync(builder =>
         {
             builder.CreateResourceBuilder<DotnetProjectResource>("plain").WithEnvironment("Folder", link);
-            builder.AddDotnetProject("second", PlainWorker).WithEnvironment("Folder", link).WithElection("shop");
+            builder.AddDotnetProject("second", PlainWorker)
+                .WithEnvironment("Folder", link)
+                .WithEnvironment("ExtraJob", "audit")
+                .WithElection("shop");
         });
         await UntilUnhealthyAsync("shop", "'plain' and 'second'");
 
@@ -189,6 +230,7 @@ public sealed class JobRowTests : IAsyncDisposable
         await StartAsync(builder => builder.AddDotnetProject("second", PlainWorker)
             .WithEnvironment("Folder", folder.FullName)
             .WithEnvironment("SecondElection", "reports")
+            .WithEnvironment("ExtraJob", "audit")
             .WithElection("shop")
             .WithElection("reports"));
 
@@ -226,7 +268,9 @@ public sealed class JobRowTests : IAsyncDisposable
     {
         Array.ForEach(failing, work => File.WriteAllText(FileOf(work), ""));
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.PlainAppHost>(
-            [$"--Folder={folder.FullName}", "--ASPIRE_VERSION_CHECK_DISABLED=true"], timeout.Token);
+            [$"--Folder={folder.FullName}", "--ASPIRE_VERSION_CHECK_DISABLED=true"],
+            (options, _) => options.DisableDashboard = !hasDashboard,
+            timeout.Token);
         // AddDotnetProject fails on the testing builder, which is a wrapper, if the AppHost has called it too.
         extend(builder.CreateResourceBuilder<DotnetProjectResource>("plain").ApplicationBuilder);
         app = await builder.BuildAsync(timeout.Token);

@@ -29,7 +29,35 @@ public sealed class SharedElectionTests
         outbox.Update(new(api, leader, AppHostProtocol.LeaderRole, Term: 1, Work: null));
         outbox.Update(new(worker, follower, AppHostProtocol.FollowerRole, Term: 1, Work: null));
 
-        Assert.Equal(isReported ? ("api", "worker") : null, outbox.FindRivals());
+        Assert.Equal(isReported, outbox.FindRivals() is { One: "api", Other: "worker" });
+    }
+
+    [Theory]
+    [InlineData("cleanup migrations", "cleanup migrations", null)]
+    [InlineData("cleanup", "cleanup mail", "only 'worker' has mail")]
+    [InlineData("cleanup mail", "", "only 'api' has cleanup, mail")]
+    [InlineData("migrations", "migrations", "they have no job or service in common")]
+    [InlineData("", "", "they have no job or service in common")]
+    [InlineData("cleanup", null, null)]
+    public async Task Two_projects_are_reported_if_their_known_work_differs(
+        string apiWork, string? workerWork, string? difference)
+    {
+        using var connection = await ConnectAsync("replica");
+
+        var rivals = Rivals.Compare(CreateReport("api", apiWork), CreateReport("worker", workerWork));
+
+        Assert.Equal(difference, rivals?.Difference);
+
+        ReplicaReport CreateReport(string project, string? work) => new(
+            new ProjectResource(project),
+            connection,
+            AppHostProtocol.FollowerRole,
+            Term: 1,
+            new(new Dictionary<string, string>(), [])
+            {
+                OwnWork = work?.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+                PendingMigrations = work is null ? "The election has not started." : null,
+            });
     }
 
     private static ProjectResource AddProject(IDistributedApplicationBuilder builder, string name, string elections)

@@ -81,7 +81,9 @@ public sealed class RealContainerTests : IDisposable
                 await WaitForWarmCacheAsync(address, product, term);
         }
 
-        await WaitForTextAsync("worker-1", () => _http.GetStringAsync("http://127.0.0.1:8080"));
+        var printed = await WaitForTextAsync("dashboard-admin: ", () => compose.RunAsync("logs", "dashboard"));
+        var link = printed.Split("dashboard-admin: ")[^1].Split('\n')[0].Trim().Replace("localhost", "127.0.0.1");
+        await WaitForTextAsync("worker-1", () => _http.GetStringAsync(link));
         await WaitForTextAsync("http://localhost:18888/login?t=", () => compose.RunAsync("logs", "aspire"));
         var logs = await compose.RunAsync("logs");
         Assert.Contains("reason=stopped", logs, StringComparison.Ordinal);

@@ -105,6 +105,6 @@ internal sealed class AdminSession(PageSettings settings)
     /// <summary>
     /// Compares hashes in constant time, so timing reveals neither the content nor the length of a secret.
     /// </summary>
-    private static bool SecretsEqual(string one, string other) => CryptographicOperations.FixedTimeEquals(
+    public static bool SecretsEqual(string one, string other) => CryptographicOperations.FixedTimeEquals(
         SHA256.HashData(Encoding.UTF8.GetBytes(one)), SHA256.HashData(Encoding.UTF8.GetBytes(other)));
 }

@@ -12,6 +12,9 @@ internal sealed class AdminTokens(string? page, string? workers)
     /// <summary>The admin token of the workers. If null, the election page cannot authenticate to them.</summary>
     public string? Workers => workers;
 
+    /// <summary>The token in the link of a page that other machines can reach, which only admits a reader.</summary>
+    public string? Reader { get; init; }
+
     /// <summary>Called when the admin link with <see cref="Page"/> is redeemed.</summary>
     public Action? OnPageTokenUsed { get; init; }
 

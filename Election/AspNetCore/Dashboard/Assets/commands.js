@@ -80,6 +80,4 @@ async function submit(event, renewForms) {
     error.textContent = "The server of the election page did not respond. The request may or may not have run.";
   }
   submitting.delete(button);
-  // Scroll to the error message, because the button can be far below it.
-  if (error.textContent) error.scrollIntoView({ block: "nearest" });
 }

@@ -59,6 +59,16 @@
     refresh(form);
   }
 
+  // The answer and its button belong to the key that was found, which the field no longer shows.
+  document.addEventListener("input", event => {
+    const form = event.target.closest(".lookup");
+    if (!form) return;
+    queries.delete(form);
+    form.querySelector("output").textContent = "";
+    markCell(form, null);
+    offerRun(form, null);
+  });
+
   document.addEventListener("submit", event => {
     if (!event.target.matches(".lookup")) return;
     event.preventDefault();
@@ -70,7 +80,9 @@
     const { x, y } = new DOMPoint(event.clientX, event.clientY).matrixTransform(map.getScreenCTM().inverse());
     const columns = Number(map.dataset.columns);
     const index = Math.max(0, Math.floor(y)) * columns + Math.min(columns - 1, Math.max(0, Math.floor(x)));
-    lookUp(map.closest(".partitions").querySelector(".lookup"), { index });
+    const form = map.closest(".partitions").querySelector(".lookup");
+    form.elements.key.value = "";
+    lookUp(form, { index });
   });
   setInterval(() => { if (!document.hidden) document.querySelectorAll(".lookup").forEach(refresh); }, refreshInterval);
 })();

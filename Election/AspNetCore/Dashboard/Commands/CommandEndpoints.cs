@@ -123,26 +123,51 @@ internal static class CommandEndpoints
         var jobPage = submission.Job is { } job && form.ContainsKey(CommandSubmission.JobPageField)
             ? PageLinks.Job(submission.Election, job)
             : null;
-        if (!submission.IsDuplicate(page.Get<FormNonces>()))
+        if (submission.Error is { } error)
+            return await RejectAsync(page, error, StatusCodes.Status400BadRequest, returnUrl);
+
+        var done = IsFromScript(http) ? Results.NoContent() : new SeeOther(jobPage ?? $"{returnUrl}#{ResultsId}");
+        if (submission.IsDuplicate(page.Get<FormNonces>()))
+            return done;
+
+        if (page.Get<PageSettings>().IsEmbedded)
+            return await RunEmbeddedAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
+
+        if (submission.Kind == CommandKind.RunAll)
         {
-            if (page.Get<PageSettings>().IsEmbedded)
-                return await RunEmbeddedAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
-            if (!await StartAsync(submission, page))
-                return await RejectAsync(page, TooManyTests, StatusCodes.Status429TooManyRequests, returnUrl);
+            return page.Get<Scorecards>().TryStart(submission.Election)
+                ? done
+                : await RejectAsync(page, AllTestsAreRunning, StatusCodes.Status409Conflict, returnUrl);
         }
 
-        return IsFromScript(http) ? Results.NoContent() : new SeeOther(jobPage ?? $"{returnUrl}#{ResultsId}");
+        var run = submission.Job is null
+            ? await page.Get<FailoverTestRunner>().RunAsync(submission)
+            : await page.Get<JobCommandSender>().SendAsync(submission);
+        if (run is null)
+            return await RejectAsync(page, TooManyTests, StatusCodes.Status429TooManyRequests, returnUrl);
+
+        // The list of results can be far from a job's button, so the script shows the result too.
+        return run.Job is not null && IsFromScript(http) ? await ReportAsync(page, run) : done;
+    }
+
+    private static async Task<IResult> ReportAsync(ElectionPage page, CommandRun run)
+    {
+        var text = $"{CommandText.Title(run)} → {CommandText.Result(run)}";
+        return run.State == CommandState.Refused
+            ? await RejectAsync(page, text, StatusCodes.Status409Conflict)
+            : Results.Text(text);
     }
 
     private static async Task<CommandSubmission?> ReadAsync(IFormCollection form, ElectionPage page)
     {
         var monitors = page.Get<ElectionMonitors>();
-        var submission = CommandSubmission.Read(form, monitors.Snapshots);
+        var now = page.Get<TimeProvider>().GetUtcNow();
+        var submission = CommandSubmission.Read(form, monitors.Snapshots, now);
         if (submission is not null || !page.Get<PageSettings>().IsEmbedded)
             return submission;
         // The replica that rendered the form may know of a job or member that this one has not read yet.
         await monitors.RefreshAsync(form[CommandSubmission.ElectionField]);
-        return CommandSubmission.Read(form, monitors.Snapshots);
+        return CommandSubmission.Read(form, monitors.Snapshots, now);
     }
 
     /// <summary>
@@ -153,15 +178,16 @@ internal static class CommandEndpoints
         HttpContext http, ElectionPage page, CommandSubmission submission, TimelineRange range, bool isFromJobPage)
     {
         var candidate = page.Get<PageSettings>().LocalCandidate!(submission.Election);
+        var runs = submission.Runs;
         var result = submission switch
         {
-            { Kind.JobCommand: { } command, Job: { } job, Range: { } runs } =>
-                await AdminJobCommands.ExecuteForRangeAsync(http, candidate, command, job, runs),
-            { Kind.JobCommand: { } command, Job: { } job, ScheduledTime: { } time } =>
+            { Kind: { JobCommand: { } command, IsForRange: true }, Job: { } job } =>
+                await AdminJobCommands.ExecuteForRangeAsync(http, candidate, command, job, runs.ToRangeQuery()),
+            { Kind.JobCommand: { } command, Job: { } job, Runs.Time: not null } =>
                 await AdminJobCommands.ExecuteForOccurrenceAsync(
-                    http, candidate, command, job, time, submission.PartitionKey),
+                    http, candidate, command, job, RunScope.Format(runs.Time), runs.Key),
             { Kind.JobCommand: { } command, Job: { } job } =>
-                await AdminJobCommands.ExecuteAsync(http, candidate, command, job, submission.PartitionKey),
+                await AdminJobCommands.ExecuteAsync(http, candidate, command, job, runs.Key),
             _ when submission.Kind == CommandKind.Resign => await ResignAsync(submission, page),
             _ => new(StatusCodes.Status400BadRequest, "this page does not inject faults"),
         };
@@ -173,7 +199,11 @@ internal static class CommandEndpoints
                 (nameof(ErrorPage.IsOutcomeUnknown), result.StatusCode == StatusCodes.Status503ServiceUnavailable));
         if (submission.Kind == CommandKind.Resign)
             CommandAudit.Log(http, candidate, "resign");
-        var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job);
+        var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job)
+        {
+            Runs = runs,
+            Scope = submission.Scope,
+        };
         var link = isFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range);
         return IsFromScript(http) ? Results.Text($"{receipt.Text} {result.Note}".TrimEnd()) : new SeeOther(link);
     }
@@ -193,16 +223,6 @@ internal static class CommandEndpoints
 
     /// <summary>Whether the page's script submitted the form. It uses fetch and needs no redirect.</summary>
     private static bool IsFromScript(HttpContext http) => http.Request.Headers.ContainsKey(KeyHeader);
-
-    private static async Task<bool> StartAsync(CommandSubmission submission, ElectionPage page)
-    {
-        if (submission.Kind == CommandKind.RunAll)
-            return page.Get<Scorecards>() is { IsEnabled: true } cards && cards.TryStart(submission.Election);
-
-        return submission.Job is null
-            ? await page.Get<FailoverTestRunner>().RunAsync(submission) is not null
-            : await page.Get<JobCommandSender>().TrySendAsync(submission);
-    }
 
     private static IResult GetScorecard(HttpContext http, ElectionPage page)
     {
@@ -230,6 +250,7 @@ internal static class CommandEndpoints
 
     private const string TooManyTests = "Too many commands and failover tests are running. Wait for them to finish.";
 
+    private const string AllTestsAreRunning = "All tests are already running. Wait for their scorecard.";
     private const string TooManyCommands = "Too many commands are running. Wait for them to finish.";
 
     private const string CrossOrigin =

@@ -49,6 +49,8 @@ internal sealed record CommandKind(string Name, string Title, bool HasDuration)
     /// <summary>The last segment of a job command's admin route, or null for a failover test.</summary>
     public string? JobCommand { get; private init; }
 
+    public bool IsForRange => JobCommand is OperatorCommand.RetryRange or OperatorCommand.DismissRange;
+
     private static CommandKind ForJob(string command, string title) =>
         new($"{command}-job", title, HasDuration: false) { JobCommand = command };
 }

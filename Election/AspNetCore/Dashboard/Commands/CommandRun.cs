@@ -15,13 +15,10 @@ internal sealed record CommandRun
     /// <summary>The job that the command applies to, or null for a failover test.</summary>
     public string? Job { get; init; }
 
-    public string? PartitionKey { get; init; }
+    public RunScope Runs { get; init; } = RunScope.WholeJob;
 
-    /// <inheritdoc cref="CommandSubmission.ScheduledTime"/>
-    public string? ScheduledTime { get; init; }
-
-    /// <inheritdoc cref="CommandSubmission.Range"/>
-    public AspNetCore.Admin.RangeQuery? Range { get; init; }
+    /// <inheritdoc cref="CommandSubmission.Scope"/>
+    public string Scope { get; init; } = "";
 
     /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }

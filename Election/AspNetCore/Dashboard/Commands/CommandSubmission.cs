@@ -3,6 +3,7 @@ using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.FailoverTests;
 using AspireElection.Dashboard.Formatting;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
@@ -34,30 +35,20 @@ internal sealed record CommandSubmission(
     /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
-    public string? PartitionKey { get; init; }
+    public RunScope Runs { get; init; } = RunScope.WholeJob;
 
-    /// <summary>The occurrence, as the admin API takes it, or null for another command.</summary>
-    public string? ScheduledTime { get; init; }
+    /// <summary>The text of <see cref="Runs"/>, in the job's time zone.</summary>
+    public string Scope { get; init; } = "";
 
-    /// <summary>The unfinished runs to retry or dismiss, or null for another command.</summary>
-    public RangeQuery? Range { get; init; }
+    /// <summary>Why a field that the admin has filled in is invalid, or null.</summary>
+    public string? Error { get; init; }
 
     /// <inheritdoc cref="CommandRun.IsPolled"/>
     public bool IsPolled { get; init; }
 
     /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
-    private string? Subject
-    {
-        get
-        {
-            if (Job is null)
-                return null;
-
-            var target = PartitionKey is null ? Job : IdOf(Job, PartitionKey);
-            var times = ScheduledTime ?? Range?.ToQueryString();
-            return Kind.Name + target + (times is null ? null : RunRequest.Hash(times));
-        }
-    }
+    private string? Subject => Job is null ? null : Kind.Name + Job + RunRequest.Hash(string.Join(
+        '/', RunScope.Format(Runs.Time), RunScope.Format(Runs.From), RunScope.Format(Runs.Through), Runs.Key));
 
     /// <summary>Identifies an unfinished run in a form.</summary>
     public static string IdOf(string job, DateTimeOffset scheduledTime) => $"{job}/{DisplayFormat.Iso(scheduledTime)}";
@@ -73,9 +64,8 @@ internal sealed record CommandSubmission(
         Kind = Kind,
         Duration = Duration,
         Job = Job,
-        PartitionKey = PartitionKey,
-        ScheduledTime = ScheduledTime,
-        Range = Range,
+        Runs = Runs,
+        Scope = Scope,
         IsPolled = IsPolled,
     };
 
@@ -89,7 +79,8 @@ internal sealed record CommandSubmission(
     /// <summary>
     /// Parses the command form. Returns null if it is invalid or the selected member has left the election.
     /// </summary>
-    public static CommandSubmission? Read(IFormCollection form, IReadOnlyList<MonitorSnapshot> snapshots)
+    public static CommandSubmission? Read(
+        IFormCollection form, IReadOnlyList<MonitorSnapshot> snapshots, DateTimeOffset now)
     {
         var snapshot = snapshots.FirstOrDefault(p => p.Election == form[ElectionField]);
         // A button submits only one field, so a job's button has the command as its name and the job as its value.
@@ -100,44 +91,9 @@ internal sealed record CommandSubmission(
         var nonce = (string?)form[NonceField];
         if (snapshot is null || kind is null || nonce is null || !FormNonces.IsWellFormed(nonce))
             return null;
-        if (kind == CommandKind.RunPartition)
-        {
-            var map = snapshot.Partitioned.FirstOrDefault(work => work.Name == jobName?.Split('/')[0])?.Map;
-            return map?.Partitions.FirstOrDefault(each => IdOf(map.Service, each.Key) == jobName) is { } partition
-                ? new(snapshot.Election, kind, null, null, nonce, map.Service) { PartitionKey = partition.Key }
-                : null;
-        }
-
-        if (kind == CommandKind.RunOccurrence)
-        {
-            // The command itself refuses a wrong time or key, and its message says what is wrong.
-            return snapshot.HasJob(jobName)
-                ? new(snapshot.Election, kind, null, null, nonce, jobName)
-                {
-                    ScheduledTime = form[TimeField].ToString().Trim(),
-                    PartitionKey = Find(PartitionField),
-                }
-                : null;
-        }
-
-        if (kind == CommandKind.RetryRange || kind == CommandKind.DismissRange)
-        {
-            var range = new RangeQuery(Find(FromField)?.Trim(), Find(ThroughField)?.Trim(), Find(PartitionField));
-            return snapshot.HasJob(jobName)
-                ? new(snapshot.Election, kind, null, null, nonce, jobName) { Range = range }
-                : null;
-        }
-
-        if (kind == CommandKind.RetryJob || kind == CommandKind.Dismiss)
-        {
-            return jobName?.Split('/') is [var job, var time] && snapshot.HasJob(job) &&
-                AdminJobCommands.ParseTime(time) is not null
-                ? new(snapshot.Election, kind, null, null, nonce, job) { ScheduledTime = time }
-                : null;
-        }
-
         if (kind.JobCommand is not null)
-            return snapshot.HasJob(jobName) ? new(snapshot.Election, kind, null, null, nonce, jobName) : null;
+            return ReadJobCommand(new(snapshot.Election, kind, null, null, nonce), jobName ?? "", form, snapshot, now);
+
         TimeSpan? length = null;
         if (kind.HasDuration)
         {
@@ -151,7 +107,28 @@ internal sealed record CommandSubmission(
             return new(snapshot.Election, kind, null, length, nonce);
         var member = FailoverTestTargets.Find(snapshot, form[NodeField]);
         return member is null ? null : new(snapshot.Election, kind, member.Id, length, nonce);
+    }
 
-        string? Find(string field) => form[field].ToString() is { Length: > 0 } text ? text : null;
+    /// <summary>The command itself refuses an unknown occurrence or key, and its message says what is wrong.</summary>
+    private static CommandSubmission? ReadJobCommand(
+        CommandSubmission command, string id, IFormCollection form, MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var parts = id.Split('/');
+        if (!snapshot.HasJob(parts[0]) || JobLine.Find(snapshot, parts[0], now) is not { } job)
+            return null;
+
+        var fields = new RunScopeReader(form, job, now);
+        var runs = (command.Kind.JobCommand, parts) switch
+        {
+            (OperatorCommand.RunPartition, _) => job.FindKey(id) is { } key ? new() { Key = key } : null,
+            (OperatorCommand.Retry or OperatorCommand.Dismiss, _) =>
+                parts is [_, var text] && AdminJobCommands.ParseTime(text) is { } time ? new() { Time = time } : null,
+            (_, not [_]) => null,
+            (OperatorCommand.RunOccurrence, _) => fields.ReadOccurrence(),
+            _ => command.Kind.IsForRange ? fields.ReadRange() : RunScope.WholeJob,
+        };
+        return runs is null
+            ? null
+            : command with { Job = job.Name, Runs = runs, Scope = runs.Describe(job.Zone, now), Error = fields.Error };
     }
 }

@@ -9,7 +9,7 @@ internal static class CommandText
     public static string Title(CommandRun run) => run switch
     {
         { Duration: { } length } => $"{run.Kind.Title}, {length.TotalSeconds:0} s",
-        { Job: { } job } => $"{run.Kind.Title}: {job}",
+        { Job: { } job } => $"{run.Kind.Title}: {job}{run.Scope}",
         _ => run.Kind.Title,
     };
 

@@ -17,15 +17,16 @@ internal sealed class JobCommandSender(
 {
     private const int MaxAttempts = 5;
 
-    /// <summary>Sends the command and lists its result. Returns false if too many commands are running.</summary>
-    public async Task<bool> TrySendAsync(CommandSubmission submission)
+    /// <summary>Sends the command, and lists and returns its result. Returns null if too many are running.</summary>
+    public async Task<CommandRun?> SendAsync(CommandSubmission submission)
     {
         var snapshot = monitors.SnapshotOf(submission.Election);
         if (list.TryAdd(submission.ToRun(clock.GetUtcNow()) with { Node = snapshot.Leader?.NodeId }) is not { } command)
-            return false;
+            return null;
 
-        list.Replace(await SendAsync(command, snapshot));
-        return true;
+        var result = await SendAsync(command, snapshot);
+        list.Replace(result);
+        return result;
     }
 
     /// <summary>Returns the command with its target and result.</summary>
@@ -50,16 +51,22 @@ internal sealed class JobCommandSender(
         return firstRefusal ?? command with { State = CommandState.Refused, Note = "not sent: no worker is running" };
     }
 
-    private static string RouteOf(CommandRun command) => command switch
+    private static string RouteOf(CommandRun command)
     {
-        { Range: { } range } => command.Kind.JobCommand + range.ToQueryString(),
-        { PartitionKey: { } key, ScheduledTime: { } time } =>
-            $"{OperatorCommand.PartitionPrefix}{command.Kind.JobCommand}" +
-            $"?key={Uri.EscapeDataString(key)}&scheduledTime={Uri.EscapeDataString(time)}",
-        { PartitionKey: { } key } => $"{command.Kind.JobCommand}?key={Uri.EscapeDataString(key)}",
-        { ScheduledTime: { } time } => $"{command.Kind.JobCommand}?scheduledTime={Uri.EscapeDataString(time)}",
-        _ => command.Kind.JobCommand!,
-    };
+        var verb = command.Kind.JobCommand!;
+        if (command.Kind.IsForRange)
+            return verb + command.Runs.ToRangeQuery().ToQueryString();
+
+        return (command.Runs.Key, RunScope.Format(command.Runs.Time)) switch
+        {
+            ({ } key, { } time) =>
+                $"{OperatorCommand.PartitionPrefix}{verb}" +
+                $"?key={Uri.EscapeDataString(key)}&scheduledTime={Uri.EscapeDataString(time)}",
+            ({ } key, null) => $"{verb}?key={Uri.EscapeDataString(key)}",
+            (null, { } time) => $"{verb}?scheduledTime={Uri.EscapeDataString(time)}",
+            _ => verb,
+        };
+    }
 
     /// <summary>
     /// The leader comes first, because it can start the run immediately. Observers and standby nodes come last,
@@ -102,15 +109,13 @@ internal sealed class JobCommandSender(
                     ("rejected: the run is no longer unfinished, or the job is disabled (409)", false),
                 HttpStatusCode.Conflict when command.Kind == CommandKind.Dismiss =>
                     ("rejected: the run is no longer unfinished, or is still being attempted (409)", false),
-                HttpStatusCode.Conflict when command.Range is not null =>
+                HttpStatusCode.Conflict when command.Kind.IsForRange =>
                     ("rejected: the range has no such unfinished run, or the job is disabled (409)", false),
-                HttpStatusCode.BadRequest when command.Range is not null =>
-                    ("rejected: a time has no offset, or the range ends before it begins (400)", false),
-                HttpStatusCode.NotFound when command.Range?.Key is not null =>
-                    ("rejected: the job has no such key (404)", true),
+                HttpStatusCode.BadRequest when command.Kind.IsForRange =>
+                    ("rejected: the range ends before it begins, or the job has no such runs (400)", false),
                 HttpStatusCode.BadRequest when command.Kind == CommandKind.RunOccurrence =>
                     ("rejected: the time is not a past occurrence of the job's schedule (400)", false),
-                HttpStatusCode.NotFound when command is { PartitionKey: not null, ScheduledTime: not null } =>
+                HttpStatusCode.NotFound when command.Runs.Key is not null && command.Kind != CommandKind.RunPartition =>
                     ("rejected: the job has no such key (404)", true),
                 HttpStatusCode.Conflict => (
                     "rejected: the job's state does not allow this command, " +

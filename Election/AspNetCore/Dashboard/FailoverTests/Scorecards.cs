@@ -11,7 +11,6 @@ namespace AspireElection.Dashboard.FailoverTests;
 /// Runs every failover test against the leader of an election in sequence and keeps the results as a scorecard.
 /// </summary>
 internal sealed class Scorecards(
-    PageSettings settings,
     ElectionMonitors monitors,
     CommandList list,
     FailoverTestRunner runner,
@@ -33,12 +32,6 @@ internal sealed class Scorecards(
     private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, Scorecard> _cards = new(StringComparer.Ordinal);
-
-    /// <summary>
-    /// Whether the election page can run all failover tests for a scorecard. A page that is embedded in an application
-    /// cannot, because it controls only its own node.
-    /// </summary>
-    public bool IsEnabled => !settings.IsEmbedded;
 
     /// <summary>Returns the latest failover test scorecard of an election, or null if none has been started.</summary>
     public Scorecard? Find(string election) => _cards.GetValueOrDefault(election);

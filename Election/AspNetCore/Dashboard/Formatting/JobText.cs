@@ -35,7 +35,9 @@ internal static partial class JobText
         var local = TimeZoneInfo.ConvertTime(when, zone ?? TimeZoneInfo.Utc);
         var date = (when - now).Duration() < TimeSpan.FromDays(180) ? "d MMM" : "d MMM yyyy";
         var time = local.Second == 0 ? "HH:mm" : "HH:mm:ss";
-        return $"{local.ToString($"{date} {time}", CultureInfo.InvariantCulture)} {zone?.Id ?? "UTC"}";
+        // In the hour that repeats, the zone's name would stand for two times.
+        var place = zone?.IsAmbiguousTime(when) == true ? Invariant($"UTC{local:zzz}") : zone?.Id ?? "UTC";
+        return $"{local.ToString($"{date} {time}", CultureInfo.InvariantCulture)} {place}";
     }
 
     /// <summary>Replaces the escaped line breaks and tabs in a stored message with spaces.</summary>

@@ -3,10 +3,14 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard.Formatting;
 
-/// <summary>Parses a time in ISO 8601 or in any format that the pages print, which is UTC by default.</summary>
+/// <summary>Parses a time in ISO 8601 or in any format that the pages print.</summary>
 internal static partial class TimeInput
 {
-    private const int MaxLength = 100;
+    public const int MaxLength = 100;
+
+    private const int IsoDateLength = 10;
+
+    private static readonly TimeSpan MaxOffset = TimeSpan.FromHours(14);
 
     private static readonly string[] IsoFormats =
     [
@@ -15,14 +19,23 @@ internal static partial class TimeInput
 
     private static readonly string[] DateFormats = ["d MMM yyyy", "yyyy-MM-dd"];
 
-    /// <summary>Returns null if the text is not a time.</summary>
-    public static DateTimeOffset? Parse(string text, DateTimeOffset now)
+    /// <summary>Returns null if the text is not a time. Without a zone or an offset, it is UTC.</summary>
+    public static DateTimeOffset? Parse(string text, DateTimeOffset now) => Read(text, now)?.Time;
+
+    /// <summary>Returns null unless the text can mean only one time, because a command acts on it.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="isUtcImplied">Whether a time without a zone is UTC, rather than possibly a local time.</param>
+    public static DateTimeOffset? ParseUnambiguous(string text, DateTimeOffset now, bool isUtcImplied) =>
+        Read(text, now) is { IsRepeated: false } input && (input.HasZone || isUtcImplied) ? input.Time : null;
+
+    private static Input? Read(string text, DateTimeOffset now)
     {
         text = text.Trim();
-        return text.Length > MaxLength ? null : ParseIso(text) ?? ParsePrinted(text, now);
+        return text.Length > MaxLength ? null : ReadIso(text) ?? ReadPrinted(text, now);
     }
 
-    private static DateTimeOffset? ParseIso(string text)
+    private static Input? ReadIso(string text)
     {
         // Query string decoding turns the plus sign of a UTC offset into a space.
         var hasLostPlusSign = text.Length > 16 && text[^6] == ' ';
@@ -30,27 +43,43 @@ internal static partial class TimeInput
             text = $"{text[..^6]}+{text[^5..]}";
 
         var styles = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
-        var isValid = DateTimeOffset.TryParseExact(text, IsoFormats, CultureInfo.InvariantCulture, styles, out var at);
-        return isValid ? at : null;
+        if (!DateTimeOffset.TryParseExact(text, IsoFormats, CultureInfo.InvariantCulture, styles, out var at))
+            return null;
+
+        return new(at, HasZone: text.AsSpan(IsoDateLength).ContainsAny('Z', '+', '-'));
     }
 
-    private static DateTimeOffset? ParsePrinted(string text, DateTimeOffset now)
+    private static Input? ReadPrinted(string text, DateTimeOffset now)
     {
         var parts = Printed().Match(text).Groups;
         if (!TimeOnly.TryParse(parts["time"].Value, CultureInfo.InvariantCulture, out var time))
             return null;
 
-        var zone = TimeZoneInfo.Utc;
-        if (parts["zone"].Success && !TimeZoneInfo.TryFindSystemTimeZoneById(parts["zone"].Value, out zone))
+        if (FindZone(parts) is not { } zone)
             return null;
 
         var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, zone).DateTime);
-        if (parts["date"].Success)
-            return ParseDate(parts["date"].Value, today) is { } date ? Combine(date, time, zone) : null;
-
         // The timeline labels the last 24 hours without a date.
-        var at = Combine(today, time, zone);
-        return at <= now ? at : Combine(today.AddDays(-1), time, zone);
+        var lastDate = Combine(today, time, zone) <= now ? today : today.AddDays(-1);
+        if ((parts["date"].Success ? ParseDate(parts["date"].Value, today) : lastDate) is not { } date)
+            return null;
+
+        var hasZone = parts["zone"].Success || parts["offset"].Success;
+        return new(Combine(date, time, zone), hasZone, zone.IsAmbiguousTime(date.ToDateTime(time)));
+    }
+
+    private static TimeZoneInfo? FindZone(GroupCollection parts)
+    {
+        if (parts["offset"] is { Success: true, Value: var offset })
+        {
+            var value = TimeSpan.Parse(offset.TrimStart('+'), CultureInfo.InvariantCulture);
+            return value.Duration() <= MaxOffset ? TimeZoneInfo.CreateCustomTimeZone(offset, value, null, null) : null;
+        }
+
+        if (!parts["zone"].Success)
+            return TimeZoneInfo.Utc;
+
+        return TimeZoneInfo.TryFindSystemTimeZoneById(parts["zone"].Value, out var zone) ? zone : null;
     }
 
     /// <summary>A date without a year is the one that is nearest to today.</summary>
@@ -76,6 +105,12 @@ internal static partial class TimeInput
 
     /// <summary>A zone's ID is looked up as a file, so the pattern allows no path outside the zones' folder.</summary>
     [GeneratedRegex(
-        @"^((?<date>[-0-9A-Za-z ]+) )?(?<time>[0-9]{1,2}(:[0-9]{2}){1,2})( (?<zone>[A-Za-z]([-+/()\w ]|\. )*))?$")]
+        @"^((?<date>[-0-9A-Za-z ]+) )?(?<time>[0-9]{1,2}(:[0-9]{2}){1,2})" +
+        @"( UTC(?<offset>[-+][01][0-9]:[0-5][0-9])| (?<zone>[A-Za-z]([-+/()\w ]|\. )*))?$")]
     private static partial Regex Printed();
+
+    /// <param name="Time">The time.</param>
+    /// <param name="HasZone">Whether the text has a zone or an offset.</param>
+    /// <param name="IsRepeated">Whether its zone has that local time twice, because daylight saving ends.</param>
+    private sealed record Input(DateTimeOffset Time, bool HasZone, bool IsRepeated = false);
 }

@@ -23,22 +23,23 @@ internal static class JobEndpoint
         await monitors.RecordViewAsync();
         var session = page.Get<AdminSession>();
         var key = await session.GetKeyAsync(http);
-        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, monitors);
+        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, page);
         // The replica that rendered the link may know of a job that this one has not read yet.
         if (FindSnapshot()?.HasJob(name) == false)
             await monitors.RefreshAsync(election);
 
         var snapshot = FindSnapshot();
         var now = page.Get<TimeProvider>().GetUtcNow();
-        var job = snapshot is null ? null : JobLine.AllOf(snapshot, now).Find(line => line.Name == name);
+        var job = snapshot is null ? null : JobLine.Find(snapshot, name, now);
         if (job is null)
             return await RejectAsync(page, snapshot);
 
+        var runs = await page.Get<JobRunsReader>().ReadAsync(job);
         return await page.RenderAsync<JobPage>(
             StatusCodes.Status200OK,
             (nameof(JobPage.Snapshot), snapshot),
-            (nameof(JobPage.Job), job),
-            (nameof(JobPage.Runs), await page.Get<JobRunsReader>().ReadAsync(job)),
+            (nameof(JobPage.Job), job.WithCountsOf(runs)),
+            (nameof(JobPage.Runs), runs),
             (nameof(JobPage.Now), now),
             (nameof(JobPage.Key), key),
             (nameof(JobPage.HasAccessEnded), session.IsExpiredKey(http.Request.Headers[CommandEndpoints.KeyHeader])),

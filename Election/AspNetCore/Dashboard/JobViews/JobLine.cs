@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.Dashboard.Watching;
@@ -54,8 +55,9 @@ public sealed record JobLine(string Election, JobState State)
     /// <summary>Lists all work of an election by name.</summary>
     internal static List<JobLine> AllOf(MonitorSnapshot snapshot, DateTimeOffset now)
     {
+        var hasCandidates = snapshot.Members.Any(m => m.Role != Role.Observer && !snapshot.IsUnresponsive(m, now));
         var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).ToHashSet();
-        var partitioned = snapshot.Partitioned.Where(work => !work.IsRetired).Select(work => Of(snapshot, work));
+        var partitioned = snapshot.Partitioned.Where(IsListed).Select(work => Of(snapshot, work));
         var recorded = snapshot.Jobs.Select(job => Of(snapshot, job, now));
         // A node can report a job that no leader has recorded.
         var unrecorded = reported.Select(job => new JobLine(snapshot.Election, new() { Job = job, Schedule = "" }));
@@ -66,7 +68,30 @@ public sealed record JobLine(string Election, JobState State)
                 .Select(line => reported.Contains(line.Name) ? line with { NeedsAttention = true } : line)
                 .OrderBy(line => line.Name, StringComparer.Ordinal),
         ];
+
+        // While all workers are stopped, no node reports for any work, and what it owes must stay visible.
+        bool IsListed(PartitionedSnapshot work) => !work.IsRetired || (!hasCandidates &&
+            !snapshot.Jobs.Any(job => job.Job == work.Name && job.Status != LeaderJobStatus.Removed));
     }
+
+    /// <summary>Returns null if the election has no such work.</summary>
+    internal static JobLine? Find(MonitorSnapshot snapshot, string? name, DateTimeOffset now)
+    {
+        if (AllOf(snapshot, now).Find(line => line.Name == name) is { } listed)
+            return listed;
+
+        // A worker that is starting is a member before it reports for its partitions.
+        return snapshot.Partitioned.FirstOrDefault(work => work.Name == name) is { } idle ? Of(snapshot, idle) : null;
+    }
+
+    /// <summary>Returns the key of the partition that a form or a link identifies, or null.</summary>
+    internal string? FindKey(string? id) =>
+        Map?.ListWithRemoved().Find(partition => CommandSubmission.IdOf(Name, partition.Key) == id)?.Key;
+
+    /// <summary>Takes the counts from the runs that a page shows, which were read at another time.</summary>
+    internal JobLine WithCountsOf(JobRuns runs) => IsPartitioned && !IsService && runs.Error is null
+        ? this with { Unfinished = runs.UnfinishedCount, Owed = runs.OwedCount }
+        : this;
 
     private static JobLine Of(MonitorSnapshot snapshot, JobState job, DateTimeOffset now)
     {

@@ -19,6 +19,9 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
     /// <summary>The number of all unfinished runs. Each partition has its own for a time.</summary>
     public long UnfinishedCount { get; private init; }
 
+    /// <summary>The number of occurrences that the partitions have yet to catch up.</summary>
+    internal long OwedCount { get; private init; }
+
     /// <summary>The number of earlier unfinished runs that are not in the rows.</summary>
     public long OmittedCount => UnfinishedCount -
         Unfinished.Sum(row => (long)Math.Max(row.PartitionCount, 1) * Math.Max(row.Run.MissedCount, 1));
@@ -50,6 +53,7 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
         return new([.. times.Take(MaxTimes).Select(time => Merge([.. time]))], [.. recent.Select(run => Merge([run]))])
         {
             UnfinishedCount = partitions.Sum(each => each.State?.UnfinishedCount ?? 0),
+            OwedCount = partitions.Sum(each => each.State?.OwedCount ?? 0),
             Failures = [.. failures.Select(each => PartitionFailure.Of(each.Partition, each.State))],
         };
     }

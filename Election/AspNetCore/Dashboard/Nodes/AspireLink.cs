@@ -1,9 +1,8 @@
+using AspireElection.Hosting;
+
 namespace AspireElection.Dashboard.Nodes;
 
-/// <summary>
-/// Builds links to traces and logs in the Aspire dashboard, using these routes:
-/// <c>/{page}/resource/{name}</c>, where the name of a replica includes its instance.
-/// </summary>
+/// <summary>Builds links to traces and logs in the Aspire dashboard.</summary>
 /// <param name="dashboard">The address of the Aspire dashboard without the login token, or null for no links.</param>
 /// <param name="workers">The resource name of the nodes in the AppHost, or null if it is unknown.</param>
 internal sealed class AspireLink(Uri? dashboard, string? workers = null)
@@ -15,8 +14,7 @@ internal sealed class AspireLink(Uri? dashboard, string? workers = null)
             ? uri
             : null;
 
-    public string? Trace(string id) =>
-        dashboard is null ? null : new Uri(dashboard, $"/traces/detail/{id}").AbsoluteUri;
+    public string? Trace(string id) => Resolve($"/traces/detail/{id}");
 
     /// <summary>Returns the link to a node's traces, or null if the node is not an Aspire replica.</summary>
     public string? Traces(string node) => Build("traces", ResourceOf(node));
@@ -24,16 +22,28 @@ internal sealed class AspireLink(Uri? dashboard, string? workers = null)
     /// <summary>Returns the link to a node's logs, or null if the node is not an Aspire replica.</summary>
     public string? Logs(string node) => Build("structuredlogs", ResourceOf(node));
 
-    /// <summary>The link to the traces of all workers.</summary>
-    public string? AllTraces => Build("traces", workers);
+    /// <summary>Returns the link to the traces of several nodes, or null if the workers' resource is unknown.</summary>
+    public string? AllTraces(IEnumerable<string> nodes) => BuildForAll("traces", nodes);
 
-    /// <summary>The link to the logs of all workers.</summary>
-    public string? AllLogs => Build("structuredlogs", workers);
+    /// <summary>Returns the link to the logs of several nodes, or null if the workers' resource is unknown.</summary>
+    public string? AllLogs(IEnumerable<string> nodes) => BuildForAll("structuredlogs", nodes);
+
+    public string? JobTraces(string election, string job) => Resolve(AppHostProtocol.JobTracesLink(election, job));
+
+    public string? JobLogs(string election, string job) => Resolve(AppHostProtocol.JobLogsLink(election, job));
+
+    private string? Resolve(string path) => dashboard is null ? null : new Uri(dashboard, path).AbsoluteUri;
+
+    /// <summary>Aspire has no page for a resource with replicas, so the link selects each of them.</summary>
+    private string? BuildForAll(string page, IEnumerable<string> nodes)
+    {
+        var replicas = nodes.Select(ResourceOf).OfType<string>().Distinct().Order(StringComparer.Ordinal);
+        var selection = QueryString.Create(replicas.Select(name => KeyValuePair.Create("resource", (string?)name)));
+        return workers is null ? null : Resolve($"/{page}{selection}");
+    }
 
     private string? Build(string page, string? resource) =>
-        dashboard is null || resource is null
-            ? null
-            : new Uri(dashboard, $"/{page}/resource/{Uri.EscapeDataString(resource)}").AbsoluteUri;
+        resource is null ? null : Resolve($"/{page}/resource/{Uri.EscapeDataString(resource)}");
 
     /// <summary>
     /// Returns a node's Aspire resource name, which for a replica is its node ID. Returns null for a manually started

@@ -27,6 +27,13 @@ internal static class PartitionLookup
             $"/{PageLinks.PartitionsPath}",
             PageEndpoints.ToDelegate(http => RespondAsync(http, page.Get<ElectionMonitors>())));
 
+    /// <summary>Removes the spaces around a key, unless it is blank or a partition has exactly that key.</summary>
+    public static string TrimPastedKey(PartitionMap map, string key)
+    {
+        var isExact = string.IsNullOrWhiteSpace(key) || map.ListWithRemoved().Any(each => each.Key == key);
+        return isExact ? key : key.Trim();
+    }
+
     /// <summary>No response repeats the query, so that a link cannot put arbitrary text on the page's origin.</summary>
     private static async Task<IResult> RespondAsync(HttpContext http, ElectionMonitors monitors)
     {
@@ -45,8 +52,10 @@ internal static class PartitionLookup
         var note = service.Error is null ? "" : $"This may be out of date. {service.Error}\n";
         if (query.TryGetValue("key", out var key))
         {
-            return await DescribeAsync(
-                map.Find(key.ToString()), map.HasFixedCount ? "The key hashes to partition" : "Partition");
+            var trimmed = TrimPastedKey(map, key.ToString());
+            var subject = trimmed == key ? "The key" : "Without the spaces around it, the key";
+            var label = map.HasFixedCount ? $"{subject} hashes to partition" : "Partition";
+            return await DescribeAsync(map.Find(trimmed), label);
         }
 
         if (!query.TryGetValue("index", out var text))

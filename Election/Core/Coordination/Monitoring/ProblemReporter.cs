@@ -8,6 +8,10 @@ namespace AspireElection.Jobs;
 /// <summary>A problem that only one node can see. It applies for as long as that incarnation is alive.</summary>
 internal sealed record ProblemReport(string NodeId, string Incarnation, string Job, string Text)
 {
+    /// <summary>When the job became overdue, or null for another problem or from an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? OverdueSince { get; init; }
+
     public bool IsFrom(CandidateId node) => (NodeId, Incarnation) == (node.NodeId, node.Incarnation);
 }
 
@@ -37,24 +41,34 @@ internal sealed class ProblemReporter(ElectionContext context, JobCommandStore s
         (UntrustedJson.Parse(commands.Find(Key) ?? "[]", ProblemsJson.Default.ProblemReportArray) ?? [])
         .Where(report => report is { Text: not null } && UntrustedText.IsName(report.Job))
         .Take(MaxReports)
-        .Select(report => report with { Text = UntrustedText.Line(report.Text, MaxTextLength) });
+        .Select(report => report with
+        {
+            Text = UntrustedText.Line(report.Text, MaxTextLength),
+            OverdueSince = JobState.NullIfImplausible(report.OverdueSince),
+        });
 
     public async Task ReportAsync(List<JobStanding> standings, CancellationToken stopping)
     {
         var problems = standings
-            .SelectMany(job => job.Problems.Where(p => !p.IsInStore).Select(p => (job.Job, p.Reason, p.Text))).ToList();
-        var kinds = problems.ConvertAll(problem => (problem.Job, problem.Reason));
+            .SelectMany(job => job.Problems.Where(p => !p.IsInStore), (job, problem) => (job.Job, Problem: problem))
+            .ToList();
+        var kinds = problems.ConvertAll(each => (each.Job, each.Problem.Reason));
         var isUnchanged = _stored?.SequenceEqual(kinds) == true;
         if (isUnchanged && !IsRefreshDue)
             return;
 
-        var own = problems.Take(MaxReports / 2).Select(problem => new ProblemReport(
-            Self.NodeId, Self.Incarnation, problem.Job, UntrustedText.Line(problem.Text, MaxTextLength)));
+        var own = problems.Take(MaxReports / 2).Select(each => CreateReport(each.Job, each.Problem)).ToList();
         _stored = null;
         await store.WriteAsync((_, commands) => [(Key, Merge(own, commands))], stopping);
         _stored = kinds;
         _refreshAt = context.Clock.After(RefreshInterval);
     }
+
+    private ProblemReport CreateReport(string job, WorkProblem problem) =>
+        new(Self.NodeId, Self.Incarnation, job, UntrustedText.Line(problem.SteadyText, MaxTextLength))
+        {
+            OverdueSince = context.Clock.GetUtcNow() - problem.Overdue,
+        };
 
     /// <summary>The newest reports come first, so those of nodes that have ended are the ones to drop out.</summary>
     private string Merge(IEnumerable<ProblemReport> own, JobCommands commands) => JsonSerializer.Serialize(

@@ -65,6 +65,14 @@ internal static class AppHostProtocol
     public static string JobPageLink(string election, string job) =>
         $"job?election={Uri.EscapeDataString(election)}&job={Uri.EscapeDataString(job)}";
 
+    /// <summary>The path and query of a job's traces in the Aspire dashboard.</summary>
+    public static string JobTracesLink(string election, string job) =>
+        "/traces?filters=" + Uri.EscapeDataString($"election.name:equals:{election} election.job:equals:{job}");
+
+    /// <summary>The path and query of the entries that a job's runs have logged, in the Aspire dashboard.</summary>
+    public static string JobLogsLink(string election, string job) =>
+        "/structuredlogs?filters=" + Uri.EscapeDataString($"Election:equals:{election} Job:equals:{job}");
+
     /// <summary>Runs the replica's side of the handshake.</summary>
     /// <exception cref="IOException">The connection has closed, or the peer does not have the admin token.</exception>
     public static async Task AuthenticateAppHostAsync(

@@ -65,7 +65,7 @@ internal static class JobReports
             {
                 { Status: LeaderJobStatus.Skipped or LeaderJobStatus.Removed } => job.State.Split(": ", 2)[^1],
                 { View.ReturnedAt: { } returnedAt } => Invariant($"ExecuteAsync returned at {returnedAt:u}"),
-                { Status: LeaderJobStatus.Running } => job.Progress is { } part ? Invariant($"{part:P0}") : null,
+                { Status: LeaderJobStatus.Running } => null,
                 { LastRuns: [.., { Outcome: PastRun.Canceled or PastRun.Missed } last] } => $"last run {last.Outcome}",
                 _ => null,
             },
@@ -84,7 +84,10 @@ internal static class JobReports
         {
             IsService = work.IsService,
             Node = owners.Count == 0 ? null : Line(string.Join(", ", owners)),
-            Detail = Invariant($"{map.Partitions.Count} partitions, {running} running, {failed} failed"),
+            // The number of a job's running partitions changes with every run.
+            Detail = work.IsService
+                ? Invariant($"{map.Partitions.Count} partitions, {running} running, {failed} failed")
+                : Invariant($"{map.Partitions.Count} partitions, {failed} failed"),
         };
 
         int Count(PartitionStatus wanted) => map.Partitions.Count(partition => partition.Status == wanted);

@@ -16,6 +16,9 @@ internal sealed record WorkReport(IReadOnlyDictionary<string, string> Problems, 
     /// <summary>The work of the whole election, or null if it was not requested or has not been read.</summary>
     public IReadOnlyList<JobReport>? Jobs { get; init; }
 
+    /// <summary>The names of the replica's enabled work. Null before its start, or from an earlier package.</summary>
+    public IReadOnlyList<string>? OwnWork { get; init; }
+
     public string? StoreError { get; init; }
 
     /// <summary>Why the replica's dependents must wait, or null.</summary>

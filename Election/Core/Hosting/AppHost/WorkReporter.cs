@@ -53,18 +53,26 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
         var own = controller.Workload.Monitor?.GetStandings() ?? [];
         var problems =
             from job in own.UnionBy(rows?.Foreign ?? [], standing => standing.Job)
-            let text = string.Join(' ', job.Problems.Where(p => withRows || !p.IsInStore).Select(p => p.Text))
+            let text = string.Join(' ', job.Problems.Where(p => withRows || !p.IsInStore).Select(p => p.SteadyText))
             where text.Length > 0
             select (job.Job, JobReports.Line(text)!);
         return new(problems.Take(WorkReport.MaxRows).ToDictionary(), ended)
         {
             Jobs = rows?.Jobs,
+            OwnWork = controller.IsPrepared ? ListOwnWork() : null,
             StoreError =
                 node.Context.Health.IsStarved ? StoreHealth.StarvedPool : JobReports.Line(node.StoreError ?? _error),
             AreMigrationsFailing = controller.Workload.Migrator?.Failure is not null,
             IsObserver = node.Context.Node.IsObserver,
         };
     }
+
+    private List<string> ListOwnWork() =>
+    [
+        .. controller.Workload.All.Where(work => !work.Override.IsDisabled).Select(work => work.Name)
+            .Order(StringComparer.Ordinal)
+            .Take(WorkReport.MaxRows),
+    ];
 
     private async Task ReadAsync()
     {

@@ -31,7 +31,14 @@ internal sealed record JobStanding(string Job, IReadOnlyList<WorkProblem> Proble
 /// <param name="Reason">The kind of problem.</param>
 /// <param name="Text">Whole sentences that name the work.</param>
 /// <param name="IsInStore">Whether any reader of the store can see the problem without a report of this node.</param>
-internal sealed record WorkProblem(ProblemReason Reason, string Text, bool IsInStore = false);
+internal sealed record WorkProblem(ProblemReason Reason, string Text, bool IsInStore = false)
+{
+    /// <summary>The text without its elapsed time, for a place that is not rewritten every second.</summary>
+    public string SteadyText { get; init; } = Text;
+
+    /// <summary>For how long the work has been overdue, or null for another reason.</summary>
+    public TimeSpan? Overdue { get; init; }
+}
 
 /// <summary>The lowercase names are attribute values of a metric, on which the alert rules depend.</summary>
 internal enum ProblemReason

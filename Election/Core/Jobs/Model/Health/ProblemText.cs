@@ -69,11 +69,16 @@ internal static class ProblemText
 
     public static WorkProblem Overdue(WorkFacts work, List<LeaseFacts> late, TimeSpan time, bool namesError)
     {
-        var text = Invariant($"{Subject(work)} is overdue by {Math.Ceiling(time.TotalSeconds)} s{KeysOf(late)}.");
+        var details = $"{KeysOf(late)}.";
         if (namesError && late.Find(lease => lease.Outcomes.Error is not null) is { } failed)
-            text += $" Its last failed attempt had the error: {ErrorOf(failed.Outcomes)}";
+            details += $" Its last failed attempt had the error: {ErrorOf(failed.Outcomes)}";
 
-        return new(ProblemReason.Overdue, text, IsInStore: work.Placement is null);
+        var text = Invariant($"{Subject(work)} is overdue by {Math.Ceiling(time.TotalSeconds)} s{details}");
+        return new(ProblemReason.Overdue, text, IsInStore: work.Placement is null)
+        {
+            SteadyText = $"{Subject(work)} is overdue{details}",
+            Overdue = time,
+        };
     }
 
     /// <summary>Returns null if nothing keeps the partitions from having owners.</summary>

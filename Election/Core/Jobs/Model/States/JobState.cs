@@ -93,7 +93,10 @@ public sealed record JobState
     /// </summary>
     public string? LastError { get; init; }
 
-    /// <summary>Gets the number of finished runs across the cluster, excluding skipped and interrupted runs.</summary>
+    /// <summary>
+    /// Gets the number of finished runs across the cluster, excluding skipped and interrupted runs. For partitioned
+    /// work, it is the sum over the <see cref="PartitionSummary.Sampled"/> partitions.
+    /// </summary>
     public long Runs { get; init; }
 
     /// <summary>

@@ -1,0 +1,4 @@
+CREATE TABLE invoices (
+    tenant text NOT NULL,
+    occurrence timestamptz NOT NULL
+);

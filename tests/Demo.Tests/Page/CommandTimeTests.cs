@@ -1,0 +1,35 @@
+using System.Globalization;
+using AspireElection.Dashboard.Formatting;
+
+namespace AspireElection.Tests.Page;
+
+/// <summary>Tests that a command accepts each time that the page prints, and none that can mean two.</summary>
+public sealed class CommandTimeTests
+{
+    private static readonly DateTimeOffset s_now = new(2026, 10, 26, 12, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("2026-10-24T00:30:00Z", "24 Oct 02:30 Europe/Berlin")]
+    [InlineData("2026-10-25T00:30:00Z", "25 Oct 02:30 UTC+02:00")]
+    [InlineData("2026-10-25T01:30:00Z", "25 Oct 02:30 UTC+01:00")]
+    [InlineData("2020-01-08T08:05:07Z", "8 Jan 2020 09:05:07 Europe/Berlin")]
+    public void A_printed_time_is_read_as_the_same_time_also_in_the_repeated_hour(string time, string printed)
+    {
+        var when = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
+
+        Assert.Equal(printed, JobText.Time(when, TimeZoneInfo.FindSystemTimeZoneById(TimeZones.Berlin), s_now));
+        Assert.Equal(when, TimeInput.ParseUnambiguous(printed, s_now, isUtcImplied: false));
+    }
+
+    [Theory]
+    [InlineData("24 Oct 02:30", true, true)]
+    [InlineData("24 Oct 02:30", false, false)]
+    [InlineData("2026-10-24T02:30:00", false, false)]
+    [InlineData("2026-10-24T02:30:00-05:00", false, true)]
+    [InlineData("24 Oct 02:30 UTC", false, true)]
+    [InlineData("24 Oct 02:30 UTC-03:30", false, true)]
+    [InlineData("24 Oct 02:30 UTC+19:00", false, false)]
+    [InlineData("25 Oct 02:30 Europe/Berlin", true, false)]
+    public void A_time_is_accepted_only_if_it_has_one_meaning(string text, bool isUtcImplied, bool isAccepted) =>
+        Assert.Equal(isAccepted, TimeInput.ParseUnambiguous(text, s_now, isUtcImplied) is not null);
+}
