@@ -13,8 +13,8 @@ internal static class JobDisplay
     private static readonly TimeSpan MinShownInterval = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// Whether a job's times change so rarely that its row can show them. Whenever any row changes, the Aspire
-    /// dashboard rebuilds the open menu, and loses a click that is on its way.
+    /// Whether a job's times change so rarely that its row can show them. Aspire publishes a row only if it has
+    /// changed, and its dashboard then rebuilds the open menu, which loses a click that is on its way.
     /// </summary>
     public static bool ShowsTimes(JobReport job, DateTimeOffset now) =>
         job.NextRun is not { } next || next - (job.LastRun ?? now) >= MinShownInterval;
