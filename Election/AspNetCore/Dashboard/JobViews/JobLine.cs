@@ -55,7 +55,8 @@ public sealed record JobLine(string Election, JobState State)
     /// <summary>Lists all work of an election by name.</summary>
     internal static List<JobLine> AllOf(MonitorSnapshot snapshot, DateTimeOffset now)
     {
-        var hasCandidates = snapshot.Members.Any(m => m.Role != Role.Observer && !snapshot.IsUnresponsive(m, now));
+        var hasCandidates = snapshot.Leader is not null ||
+            snapshot.Members.Any(member => member.Role != Role.Observer && !snapshot.IsUnresponsive(member, now));
         var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).ToHashSet();
         var partitioned = snapshot.Partitioned.Where(IsListed).Select(work => Of(snapshot, work));
         var recorded = snapshot.Jobs.Select(job => Of(snapshot, job, now));
