@@ -1,7 +1,3 @@
-using System.Collections.Concurrent;
-using System.Collections.Frozen;
-using System.Collections.Immutable;
-using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
@@ -18,41 +14,13 @@ public sealed class JobClassValidationTests
     private static readonly Task<JobOutcome> Done = Task.FromResult(JobOutcome.Done);
 
     [Theory]
-    [InlineData(typeof(Watermark), "'Last'")]
-    [InlineData(typeof(InheritedWatermark), "'Last'")]
-    [InlineData(typeof(Counter), "'Count'")]
-    [InlineData(typeof(Holder<List<int>>), "'Value'")]
-    [InlineData(typeof(Holder<HashSet<int>>), "'Value'")]
-    [InlineData(typeof(Holder<ConcurrentDictionary<int, int>>), "'Value'")]
-    [InlineData(typeof(Holder<PriorityQueue<int, int>>), "'Value'")]
-    [InlineData(typeof(Holder<SeenIds>), "'Value'")]
-    [InlineData(typeof(Buffers), "'Seen' and 'Totals'")]
-    public async Task An_unregistered_class_with_state_fails_the_start(Type job, string fields)
-    {
-        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(Add(job)));
-
-        Assert.Contains($"would lose what it keeps in {fields}.", error.Message, StringComparison.Ordinal);
-        Assert.Contains($"AddSingleton<{job.Name}>()", error.Message, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData(typeof(Injected))]
-    [InlineData(typeof(Constants))]
+    [InlineData(typeof(Fields))]
     [InlineData(typeof(Reimplemented))]
     [InlineData(typeof(Explicit))]
     [InlineData(typeof(Overriding))]
     [InlineData(typeof(PassedToBase))]
     [InlineData(typeof(UnrelatedRetry))]
-    public Task A_class_without_state_whose_members_apply_starts(Type job) => StartAsync(Add(job));
-
-    [Fact]
-    public async Task A_class_with_state_starts_if_it_is_registered_partitioned_or_created_by_a_factory()
-    {
-        await StartAsync(election => election.AddLeaderJob<Watermark>().Services.AddSingleton<Watermark>());
-        await StartAsync(election => election.AddLeaderJob<Watermark>().Services.AddScoped<Watermark>());
-        await StartAsync(election => election.AddLeaderJob(_ => new Watermark()));
-        await StartAsync(election => election.AddPartitionedJob<Watermark>(1));
-    }
+    public Task A_class_whose_members_apply_starts(Type job) => StartAsync(Add(job));
 
     [Theory]
     [InlineData(typeof(Payout), "Retry")]
@@ -92,11 +60,7 @@ public sealed class JobClassValidationTests
     private static async Task StartAsync(Action<ElectionBuilder> add)
     {
         await using var store = new InProcessStore();
-        await using var replica = new Replica("one", store, election =>
-        {
-            election.Services.AddSingleton<Journal>().AddSingleton(new ConcurrentQueue<string>());
-            add(election);
-        });
+        await using var replica = new Replica("one", store, add);
         await replica.StartAsync();
     }
 
@@ -109,59 +73,11 @@ public sealed class JobClassValidationTests
         public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => Done;
     }
 
-    private class Watermark : Job
+    private sealed class Fields : Job
     {
-        public DateTime Last { get; private set; }
-    }
+        public Dictionary<string, string> ContentTypes { get; } = new() { ["csv"] = "text/csv" };
 
-    private sealed class InheritedWatermark : Watermark;
-
-    private sealed class Counter(int start = 1) : Job
-    {
-        public int Count { get; set; } = start;
-    }
-
-    private sealed class Holder<T> : Job
-        where T : new()
-    {
-        public T Value { get; } = new();
-    }
-
-    private sealed class SeenIds : Collection<int>;
-
-    private sealed class Buffers : Job
-    {
-        public ISet<int> Seen { get; } = new HashSet<int>();
-
-        public long[] Totals { get; } = new long[2];
-    }
-
-    private sealed class Injected(Journal journal, ConcurrentQueue<string> shared, int size = 1) : Job
-    {
-        public Journal Journal { get; set; } = journal;
-
-        public ConcurrentQueue<string> Shared { get; } = shared;
-
-        public int Size => size;
-    }
-
-    private sealed class Constants : Job
-    {
-        public static int Runs { get; set; }
-
-        public string[] Regions { get; } = ["eu", "us"];
-
-        public IReadOnlyList<int> Sizes { get; } = new List<int> { 1 };
-
-        public IEnumerable<int> Limits { get; } = new List<int> { 1 };
-
-        public ImmutableList<int> Days { get; } = [1];
-
-        public FrozenSet<int> Codes { get; } = [1];
-
-        public IEqualityComparer<string> Comparer { get; } = StringComparer.Ordinal;
-
-        public string Title { get; init; } = "title";
+        public int Days { get; set; } = 30;
     }
 
     private sealed class Payout : Job

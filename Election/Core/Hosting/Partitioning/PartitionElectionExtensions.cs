@@ -229,7 +229,7 @@ public static partial class PartitionElectionExtensions
     private static ElectionBuilder AddJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
         where TJob : class, ILeaderJob =>
-        Add(builder, static services => ScopedJob.OfClass<TJob>(services, checksFields: false), count, keys, configure);
+        Add(builder, ScopedJob.OfClass<TJob>, count, keys, configure);
 
     private static KeyFunction WithoutTimes(Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys)
     {

@@ -1,0 +1,216 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Tests.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Tests.Jobs;
+
+/// <summary>Tests the instance of a job class from which the schedule is read between runs.</summary>
+public sealed class IdleJobClassTests : SimulatedHostTests
+{
+    private static readonly TimeSpan SeveralReads = TimeSpan.FromSeconds(20);
+    private static readonly JobSchedule Yearly = JobSchedule.Cron("0 3 1 7 *");
+    private static readonly JobSchedule Hourly = JobSchedule.Every(TimeSpan.FromHours(1));
+
+    private readonly Probe _probe = new();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_idle_job_keeps_one_instance_until_the_host_is_disposed(bool isPartitioned) => Run(async () =>
+    {
+        await using (var replica = await LeadAsync(isPartitioned))
+        {
+            var created = _probe.Created;
+
+            await World.DelayAsync(SeveralReads);
+
+            Assert.Equal(created, _probe.Created);
+            Assert.Equal((1, 1), (_probe.LiveJobs, _probe.LiveScopes));
+        }
+
+        Assert.Equal((0, 0), (_probe.LiveJobs, _probe.LiveScopes));
+    });
+
+    [Fact]
+    public void A_follower_keeps_no_instance() => Run(async () =>
+    {
+        await using var leader = await LeadAsync();
+        await using var follower = await Create("follower").StartAsync();
+
+        await World.DelayAsync(SeveralReads);
+
+        Assert.Equal((1, 1), (_probe.LiveJobs, _probe.LiveScopes));
+    });
+
+    [Fact]
+    public void A_schedule_that_the_property_reads_changes_without_a_new_instance() => Run(async () =>
+    {
+        await using var replica = await LeadAsync();
+        var created = _probe.Created;
+
+        _probe.InProperty = () => JobSchedule.Cron("0 4 1 7 *");
+
+        Assert.Equal("0 4 1 7 * UTC", await ReadScheduleAsync(replica));
+        Assert.Equal(created, _probe.Created);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_schedule_that_the_constructor_reads_changes_after_a_reload(bool isPartitioned) => Run(async () =>
+    {
+        await using var replica = await LeadAsync(isPartitioned);
+
+        _probe.InConstructor = () => Hourly;
+        replica.Reload();
+        await World.DelayAsync(SeveralReads);
+        var created = _probe.Created;
+        await World.DelayAsync(SeveralReads);
+
+        Assert.Equal((1, created, 1), (_probe.Runs, _probe.Created, _probe.LiveJobs));
+    });
+
+    [Fact]
+    public void Options_that_are_reset_just_after_the_reload_was_noticed_still_apply() => Run(async () =>
+    {
+        await using var replica = await LeadAsync();
+        _probe.InConstructor = () =>
+        {
+            _probe.InConstructor = () => JobSchedule.Cron("0 4 1 7 *");
+            return Yearly;
+        };
+
+        replica.Reload();
+
+        Assert.Equal("0 4 1 7 * UTC", await ReadScheduleAsync(replica));
+    });
+
+    [Fact]
+    public void A_schedule_that_the_constructor_reads_changes_after_a_run_which_has_the_only_instance() =>
+        Run(async () =>
+        {
+            await using var replica = await LeadAsync();
+            _probe.InConstructor = () => JobSchedule.Cron("0 4 1 7 *");
+
+            await replica.Node.RunJobAsync("job");
+
+            Assert.Equal("0 4 1 7 * UTC", await ReadScheduleAsync(replica));
+            Assert.Equal((1, 1), (_probe.Runs, _probe.LiveJobsAtRun));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_version_that_differs_in_each_instance_or_read_runs_once_and_leaks_nothing(bool isInProperty) =>
+        Run(async () =>
+        {
+            var version = 0;
+            _probe.InConstructor = () => JobSchedule.Once($"v{version++}");
+            _probe.InProperty = isInProperty ? _probe.InConstructor : null;
+            await using var replica = await LeadAsync();
+            var created = _probe.Created;
+
+            await World.DelayAsync(SeveralReads);
+
+            Assert.Equal((1, created), (_probe.Runs, _probe.Created));
+        });
+
+    [Fact]
+    public void A_constructor_that_throws_after_a_reload_keeps_the_schedule_until_it_succeeds() => Run(async () =>
+    {
+        await using var replica = await LeadAsync();
+
+        _probe.InConstructor = () => JobSchedule.Cron("typo");
+        replica.Reload();
+        Assert.Equal("0 3 1 7 * UTC", await ReadScheduleAsync(replica));
+        Assert.Single(replica.Log, line => line.Contains("could not be read", StringComparison.Ordinal));
+        Assert.Equal(0, _probe.LiveScopes);
+
+        _probe.InConstructor = () => JobSchedule.Cron("0 4 1 7 *");
+        Assert.Equal("0 4 1 7 * UTC", await ReadScheduleAsync(replica));
+    });
+
+    private async Task<string?> ReadScheduleAsync(Replica replica)
+    {
+        await World.DelayAsync(SeveralReads);
+        return Assert.Single(await replica.Node.GetJobsAsync()).Schedule;
+    }
+
+    private async Task<Replica> LeadAsync(bool isPartitioned = false)
+    {
+        var replica = await Create("leader", isPartitioned).LeadAsync();
+        await World.DelayAsync(SeveralReads);
+        return replica;
+    }
+
+    private Replica Create(string node, bool isPartitioned = false)
+    {
+        return new(node, Store, Add, options => options.LeaseDuration = Replica.DefaultLeaseDuration);
+
+        void Add(ElectionBuilder election)
+        {
+            election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of());
+            election.Services.AddSingleton(_probe).AddScoped<Work>();
+            _ = isPartitioned ? election.AddPartitionedJob<Job>(1) : election.AddLeaderJob<Job>();
+        }
+    }
+
+    private sealed class Probe
+    {
+        public Func<JobSchedule> InConstructor { get; set; } = () => Yearly;
+
+        public Func<JobSchedule>? InProperty { get; set; }
+
+        public int Created { get; set; }
+
+        public int LiveJobs { get; set; }
+
+        public int LiveScopes { get; set; }
+
+        public int LiveJobsAtRun { get; set; }
+
+        public int Runs { get; set; }
+    }
+
+    private sealed class Work : IDisposable
+    {
+        public Work(Probe probe)
+        {
+            Probe = probe;
+            Probe.LiveScopes++;
+        }
+
+        public Probe Probe { get; }
+
+        public void Dispose() => Probe.LiveScopes--;
+    }
+
+    private sealed class Job : ILeaderJob, IDisposable
+    {
+        private readonly Probe _probe;
+        private readonly JobSchedule _schedule;
+
+        public Job(Work work)
+        {
+            _probe = work.Probe;
+            _schedule = _probe.InConstructor();
+            _probe.Created++;
+            _probe.LiveJobs++;
+        }
+
+        public string Name => "job";
+
+        public JobSchedule Schedule => _probe.InProperty?.Invoke() ?? _schedule;
+
+        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
+        {
+            _probe.Runs++;
+            _probe.LiveJobsAtRun = _probe.LiveJobs;
+            return Task.FromResult(JobOutcome.Done);
+        }
+
+        public void Dispose() => _probe.LiveJobs--;
+    }
+}
