@@ -75,7 +75,8 @@ public static class CacheWarmingExtensions
     /// </summary>
     /// <remarks>
     /// There is no loader, so a read without a usable value waits for <see cref="CacheWarmingOptions{T}.ReadTimeout"/>,
-    /// and then throws a <see cref="TimeoutException"/> with the reason.
+    /// and then throws a <see cref="TimeoutException"/> with the reason. If the loaded value refers to one instance in
+    /// several places, this project gets a separate copy in each.
     /// </remarks>
     /// <typeparam name="T">The type of the value. It may have fewer properties than the writer's.</typeparam>
     /// <param name="election">The election builder.</param>

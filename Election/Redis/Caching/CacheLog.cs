@@ -24,9 +24,10 @@ internal static partial class CacheLog
     public static partial void Recovered(ILogger logger, string election, string cache);
 
     [LoggerMessage(125, LogLevel.Warning,
-        "Election '{Election}': the value of the cache '{Cache}' loses data in JSON, so each replica loads it for " +
-        "itself, and AddWarmCache readers get no new value. {Difference}")]
-    public static partial void LosesData(ILogger logger, string election, string cache, string difference);
+        "Election '{Election}': the value of the cache '{Cache}' {Problem}, so each replica loads it for itself, and " +
+        "AddWarmCache readers get {Result}. {Difference}")]
+    public static partial void ChangesInJson(
+        ILogger logger, string election, string cache, string problem, string result, string difference);
 
     [LoggerMessage(126, LogLevel.Warning,
         "Election '{Election}': the cache '{Cache}' can return to an older value after a failover, because its " +

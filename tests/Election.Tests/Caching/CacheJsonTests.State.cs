@@ -147,6 +147,19 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
+    public void A_repeated_instance_is_readable_without_a_loader_only_if_nothing_else_differs()
+    {
+        var group = new Group();
+
+        Assert.True(OnlyRepeats((group, group)));
+        Assert.False(OnlyRepeats((group, group, new User { IsStaff = true })));
+        Assert.False(OnlyRepeats((group, group, Unit.Meter)));
+        Assert.False(OnlyRepeats((Unit.Meter, Unit.Meter)));
+
+        static bool OnlyRepeats<T>(T value) => Json<T>().Encode(value).OnlyRepeatsInstance;
+    }
+
+    [Fact]
     public void Repeated_strings_records_empty_collections_and_preserved_references_are_shared()
     {
         List<int> none = [];

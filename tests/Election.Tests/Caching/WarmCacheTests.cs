@@ -315,6 +315,45 @@ public sealed class WarmCacheTests : SimulatedHostTests
             limit: TimeSpan.FromHours(1));
 
     [Fact]
+    public void A_repeated_instance_is_served_to_a_reader_while_replicas_load_for_themselves() => Run(async () =>
+    {
+        var plan = new Plan<OldRole>([OldRole.Reader]);
+        await using var leader = await Create("leader", Add).StartAsync();
+        await Test.LeadAsync(leader.Node);
+        await using var follower = await Create("follower", Add).StartAsync();
+        await using var reader = await Create("reader", AddReader<OldRole>).StartAsync();
+        await using var renumbered = await Create("renumbered", AddReader<NewRole>).StartAsync();
+        Assert.Equal([[OldRole.Reader], [OldRole.Reader]], RolesOf(await PlansOf<OldRole>(reader).GetAsync()));
+
+        plan = new([OldRole.Editor]);
+        Assert.Equal([[OldRole.Editor], [OldRole.Editor]], RolesOf(await PlansOf<OldRole>(reader).RefreshAsync()));
+
+        await World.DelayAsync(Period / 4);
+        Assert.Equal([plan, plan], await PlansOf<OldRole>(leader).GetAsync());
+        Assert.Equal([plan, plan], await PlansOf<OldRole>(follower).GetAsync());
+        Assert.Single(leader.Log, line => line.Contains("'plans' repeats an instance", StringComparison.Ordinal));
+        var error = await Assert.ThrowsAsync<TimeoutException>(() => PlansOf<NewRole>(renumbered).GetAsync().AsTask());
+        Assert.Contains("this build cannot parse it", error.Message);
+
+        // The fetcher of release f21f3b22 knows only this mark.
+        var stored = await InMemorySharedValue.Of(Test, Replica.Election, "plans", World.Clock)
+            .ReadAsync(withJson: false, CancellationToken.None);
+        var written = stored!.Version.ToString();
+        Assert.Contains("lossy", written.Split(':'));
+        Assert.Equal(stored.Version, CacheVersion.Parse(written));
+
+        void Add(ElectionBuilder election) =>
+            election.AddCacheWarming("plans", Period, (_, _) => Task.FromResult(new[] { plan, plan }));
+
+        static void AddReader<T>(ElectionBuilder election) => election.AddWarmCache<Plan<T>[]>("plans");
+
+        static IEnumerable<OldRole[]> RolesOf(Plan<OldRole>[] plans) => plans.Select(each => each.Roles);
+
+        static WarmCache<Plan<T>[]> PlansOf<T>(Replica replica) =>
+            replica.Host.Services.GetRequiredService<WarmCache<Plan<T>[]>>();
+    });
+
+    [Fact]
     public void A_build_with_a_renumbered_enum_loads_for_itself_until_it_leads() => Run(async () =>
     {
         await using var old = await Create("old", election => Add(election, OldRole.Editor)).StartAsync();
@@ -374,6 +413,8 @@ public sealed class WarmCacheTests : SimulatedHostTests
     private enum OldRole { Reader, Editor }
 
     private enum NewRole { Guest, Reader, Editor }
+
+    private sealed record Plan<TRole>(TRole[] Roles);
 
     private sealed record Till(IPAddress? Address, [property: JsonIgnore] bool IsLocked = false);
 

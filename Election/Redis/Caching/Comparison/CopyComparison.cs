@@ -24,17 +24,26 @@ internal sealed class CopyComparison(TypeShapes shapes, Losses losses, bool cuts
     private bool _isInRepeatedObject;
     private bool _hasCutCycle;
     private string? _computedDifference;
-    private string? _identityDifference;
+    private string? _lostConstant;
+    private string? _splitInstance;
 
     public int ObjectCount => _counterparts.Count;
 
-    /// <summary>Returns what the copy has lost and the remedy, without any data, or null.</summary>
-    public string? FindDifference(object? loaded, object? copy, JsonTypeInfo? contract, string place)
+    /// <summary>Returns the most serious difference, or null if there is none.</summary>
+    public CopyDifference? FindDifference(object? loaded, object? copy, JsonTypeInfo? contract, string place)
     {
         var difference = Compare(loaded, copy, contract, place) ?? CompareUnwritten() ?? CheckNavigations();
+        if ((difference ?? _computedDifference) is { } loss)
+            return new(loss);
 
         // A contract that cuts a cycle has requested a tree, in which an object appears once for each path to it.
-        return difference ?? _computedDifference ?? (_hasCutCycle ? null : _identityDifference);
+        if (_hasCutCycle)
+            return null;
+
+        if (_lostConstant is not null)
+            return new(_lostConstant);
+
+        return _splitInstance is null ? null : new(_splitInstance, OnlyRepeatsInstance: true);
     }
 
     /// <summary>Chooses between differences, so that the result does not depend on the order of the rows.</summary>
@@ -90,7 +99,10 @@ internal sealed class CopyComparison(TypeShapes shapes, Losses losses, bool cuts
 
         var visit = _counterparts.Add(loaded, copy, shape);
         if (visit == Visit.Split && !_isInRepeatedObject)
-            _identityDifference = Least(_identityDifference, losses.Split(place, loaded));
+            _splitInstance = Least(_splitInstance, losses.Split(place, loaded));
+
+        if (visit == Visit.LostConstant && !_isInRepeatedObject)
+            _lostConstant = Least(_lostConstant, losses.LostConstant(place, loaded));
 
         if (visit == Visit.Known || ReferenceEquals(loaded, copy))
             return null;

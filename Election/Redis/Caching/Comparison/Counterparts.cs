@@ -14,8 +14,11 @@ internal enum Visit
     /// <summary>The object has another copy, which makes no difference: it is equal, or an empty collection.</summary>
     Repeated,
 
-    /// <summary>The object has another copy, or is also a constant, and readers could distinguish them.</summary>
+    /// <summary>The object has another copy, and readers could distinguish them.</summary>
     Split,
+
+    /// <summary>The object is a constant of its type, and readers could distinguish the copy from it.</summary>
+    LostConstant,
 }
 
 /// <summary>Remembers which object of the copy corresponds to each loaded object.</summary>
@@ -52,10 +55,13 @@ internal sealed class Counterparts(int capacity)
             return Visit.First;
 
         if (_first.TryAdd(loaded, copy))
-            return shape.IsConstant(loaded) ? Judge(loaded, copy) : Visit.First;
+            return shape.IsConstant(loaded) ? Judge(loaded, copy, Visit.LostConstant) : Visit.First;
 
         var first = _first[loaded];
-        return ReferenceEquals(first, copy) || !_further.Add(new(loaded, copy)) ? Visit.Known : Judge(first, copy);
+        if (ReferenceEquals(first, copy) || !_further.Add(new(loaded, copy)))
+            return Visit.Known;
+
+        return Judge(first, copy, shape.IsConstant(loaded) ? Visit.LostConstant : Visit.Split);
     }
 
     /// <summary>Returns the object's first copy, or else the object itself.</summary>
@@ -82,8 +88,8 @@ internal sealed class Counterparts(int capacity)
         }
     }
 
-    private static Visit Judge(object first, object other) =>
-        first.Equals(other) || IsEmpty(other) ? Visit.Repeated : Visit.Split;
+    private static Visit Judge(object first, object other, Visit ifDistinct) =>
+        first.Equals(other) || IsEmpty(other) ? Visit.Repeated : ifDistinct;
 
     private readonly record struct Pair(object Loaded, object Copy)
     {

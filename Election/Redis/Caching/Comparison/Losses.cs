@@ -43,6 +43,11 @@ internal sealed class Losses(ICollection<string> accepted)
         $"refers to an instance of {NameOf(loaded)} that is also used elsewhere, and readers would get a separate " +
         "one that is not equal to it. Refer to it by its ID, or give its type value equality.");
 
+    public string? LostConstant(string place, object loaded) => Describe(
+        place,
+        $"refers to a static instance of {NameOf(loaded)}, and readers would get a separate one that is not equal " +
+        "to it. Add a JSON converter that returns the static instance, or give its type value equality.");
+
     private static string NameOf(object value) => Members.NameOf(Members.TypeOf(value));
 
     private string? Describe(string place, string problem) => IsAccepted(place)

@@ -91,7 +91,13 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
         var comparison = new CopyComparison(_shapes, losses, cutsCycles, _lastObjectCount);
         var difference = comparison.FindDifference(value, copy, contract, Members.NameOf(contract.Type));
         _lastObjectCount = comparison.ObjectCount;
-        return difference is null ? new(json, copy, Difference: null) { Notes = notes } : new(json, value, difference);
+        return difference switch
+        {
+            null => new(json, copy, Difference: null) { Notes = notes },
+            { OnlyRepeatsInstance: true } =>
+                new(json, value, difference.Text) { Notes = notes, OnlyRepeatsInstance = true },
+            _ => new(json, value, difference.Text),
+        };
     }
 
     /// <summary>Parses a value that another build may have written.</summary>

@@ -26,6 +26,7 @@ internal sealed class CacheWriter<T>(
             Size = encoded.Json.Length,
             Lifetime = cache.Definition.MaxAge,
             IsLossy = encoded.Difference is not null,
+            OnlyRepeatsInstance = encoded.OnlyRepeatsInstance,
             Difference = encoded.Difference,
             Notes = encoded.Notes,
         };
@@ -67,10 +68,14 @@ internal sealed class CacheWriter<T>(
 
     private void LogDifference(EncodedValue<T> encoded)
     {
-        if (encoded.Difference is { } difference && difference != _loggedDifference)
-            CacheLog.LosesData(cache.Logger, cache.Election, cache.Name, difference);
-
+        var previous = _loggedDifference;
         _loggedDifference = encoded.Difference;
+        if (encoded.Difference is not { } difference || difference == previous)
+            return;
+
+        var problem = encoded.OnlyRepeatsInstance ? "repeats an instance" : "loses data in JSON";
+        var result = encoded.OnlyRepeatsInstance ? "a separate copy for each reference" : "no new value";
+        CacheLog.ChangesInJson(cache.Logger, cache.Election, cache.Name, problem, result, difference);
     }
 
     private async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)

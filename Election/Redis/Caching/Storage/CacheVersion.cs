@@ -11,6 +11,7 @@ namespace AspireElection.Caching;
 internal sealed record CacheVersion(long Term, long Write)
 {
     private const string LossyMark = "lossy";
+    private const string RepeatsMark = "repeats";
     private const string CaseMark = "case";
     private const string DifferencePrefix = "difference=";
     private const string EnumsPrefix = "enums=";
@@ -30,6 +31,12 @@ internal sealed record CacheVersion(long Term, long Write)
     /// <summary>Whether the JSON lacks something that the loader returned.</summary>
     public bool IsLossy { get; init; }
 
+    /// <summary>
+    /// Whether the JSON has all the data, and only turns one instance into several. Such a value is also marked as
+    /// lossy, so that a release that ignores this mark loads for itself.
+    /// </summary>
+    public bool OnlyRepeatsInstance { get; init; }
+
     /// <summary>What the JSON lacks, for the error of a replica that cannot load for itself.</summary>
     public string? Difference { get; init; }
 
@@ -44,6 +51,7 @@ internal sealed record CacheVersion(long Term, long Write)
             Size = Number(3),
             Lifetime = Number(4) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
             IsLossy = fields.Contains(LossyMark),
+            OnlyRepeatsInstance = fields.Contains(RepeatsMark),
             Difference = After(DifferencePrefix) is { } escaped ? Uri.UnescapeDataString(escaped) : null,
             Notes = new(After(EnumsPrefix), fields.Contains(CaseMark)),
         };
@@ -68,6 +76,7 @@ internal sealed record CacheVersion(long Term, long Write)
         [
             FormattableString.Invariant($"{Term}:{Write}:{Request}:{Size}:{Lifetime?.TotalMilliseconds:0}"),
             IsLossy ? LossyMark : null,
+            OnlyRepeatsInstance ? RepeatsMark : null,
             Difference is null ? null : DifferencePrefix + Uri.EscapeDataString(Difference),
             Notes.HasCaseSensitiveNodes ? CaseMark : null,
             Notes.Enums is null ? null : EnumsPrefix + Notes.Enums,
