@@ -13,6 +13,7 @@ public sealed class MisspelledKeyTests : SimulatedHostTests
 
     [Theory]
     [InlineData("__Standy", "Did you mean 'Standby'?")]
+    [InlineData("___Standby", "Did you mean 'Standby'?")]
     [InlineData("__web_shop__lease", "Did you mean 'LeaseDuration'?")]
     [InlineData("__web-shop__Password", "Known here: NodeId, ")]
     [InlineData("__web_shop", "Known here: NodeId, ")]
@@ -78,6 +79,25 @@ public sealed class MisspelledKeyTests : SimulatedHostTests
         params string[] variables) => Run(async () =>
     {
         await using var replica = await Create(variables).LeadAsync();
+    });
+
+    [Theory]
+    [InlineData("//")]
+    [InlineData("//Standby")]
+    [InlineData("//web-shop__Standby")]
+    [InlineData("// see https://wiki")]
+    [InlineData("#")]
+    [InlineData("_comment")]
+    [InlineData("_Comment2")]
+    [InlineData("$comment")]
+    public void A_comment_in_any_section_neither_fails_the_start_nor_is_logged(string key) => Run(async () =>
+    {
+        string[] sections = ["", "__web_shop", "__Jobs", "__Jobs__clean_up", "__web_shop__Jobs__clean_up"];
+
+        await using var replica = await Create([.. sections.Select(section => $"{section}__{key}=true")]).LeadAsync();
+        replica.Reload("Priority=1");
+
+        Assert.DoesNotContain(replica.Log, line => line.Contains($"'{Root}:", StringComparison.Ordinal));
     });
 
     [Fact]

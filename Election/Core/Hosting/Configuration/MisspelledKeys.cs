@@ -87,6 +87,7 @@ internal sealed class MisspelledKeys(
     private IEnumerable<UnknownKey> FindUnknownValues(
         IEnumerable<IConfigurationSection> keys, IReadOnlyList<string> known) =>
         keys.Where(key => !known.Contains(key.Key, StringComparer.OrdinalIgnoreCase) && _values.Find(key) is not null)
+            .Where(key => !Spelling.IsComment(key.Key))
             .Select(key => new UnknownKey(key.Path, Spelling.Suggest(key.Key, known)));
 
     private IEnumerable<UnknownKey> FindInJob(IConfigurationSection job)
@@ -114,7 +115,7 @@ internal sealed class MisspelledKeys(
         return
             from section in root.GetChildren()
             let standby = _values.Find(section.GetSection(Standby))
-            where IsTrue(standby) && Spelling.IsNearly(section.Key, election)
+            where IsTrue(standby) && Spelling.IsNearly(section.Key, election) && !Spelling.IsComment(section.Key)
             where !elections.Any(name => ElectionSections.Matches(section.Key, name, elections))
             select new UnknownKey(
                 standby.Path,

@@ -8,6 +8,19 @@ internal static class Spelling
 
     private const int MaxListedNames = 25;
 
+    /// <summary>
+    /// Returns whether an unknown key is one of the conventional comments of JSON. An underscore alone is not enough,
+    /// because a variable with one too many, such as <c>AspireElection___Standby</c>, also has it.
+    /// </summary>
+    public static bool IsComment(string key)
+    {
+        if (key.StartsWith("//", StringComparison.Ordinal) || key.StartsWith('#'))
+            return true;
+
+        var word = key.TrimStart('_', '$');
+        return word.Length < key.Length && word.StartsWith("comment", StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>Returns a sentence with the nearest known name, or with all of them.</summary>
     public static string Suggest(string key, IReadOnlyList<string> known)
     {
