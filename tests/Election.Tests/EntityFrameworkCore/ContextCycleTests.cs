@@ -14,7 +14,7 @@ public sealed class ContextCycleTests
     [InlineData(typeof(ILeaderElection))]
     [InlineData(typeof(Elections))]
     [InlineData(typeof(WarmCache<string>))]
-    public async Task A_context_that_needs_its_own_election_fails_the_start_with_the_cause(Type injected)
+    public async Task A_context_that_needs_its_own_election_fails_the_start_with_its_name_and_advice(Type injected)
     {
         var starting = Task.Run(async () =>
         {
@@ -29,7 +29,21 @@ public sealed class ContextCycleTests
         var error = await Assert.ThrowsAsync<InvalidOperationException>(
             () => starting.WaitAsync(TimeSpan.FromSeconds(30)));
 
-        Assert.StartsWith("A circular dependency was detected", error.Message);
+        Assert.Matches("'shop' runs on ShopContext.*Inject IServiceProvider", error.Message);
+    }
+
+    [Fact]
+    public async Task A_cycle_through_a_singleton_of_the_application_names_the_context_and_that_singleton()
+    {
+        await using var host = new ShopHost(election =>
+        {
+            election.Services.AddSingleton<Notifier>();
+            AddContext(election, services => services.GetRequiredService<Notifier>());
+        });
+
+        var error = Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<Notifier>);
+
+        Assert.Matches("'shop' runs on ShopContext.*Inject IServiceProvider.*Notifier", error.Message);
     }
 
     [Fact]
@@ -67,4 +81,6 @@ public sealed class ContextCycleTests
             inject(services);
             options.UseSqlite("Data Source=:memory:");
         });
+
+    private sealed record Notifier(ILeaderElection Election);
 }
