@@ -133,6 +133,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocat
         ReadValuesAsync = _ledger.ReadValuesAsync,
         RenewBlocking = _blockingRenewer is null ? null : _blockingRenewer.Renew,
         StartCheck = _calls.Servers.VerifyIfConnectedAsync,
+        IsConnected = () => _calls.Servers.IsConnected,
     };
 
     /// <inheritdoc/>

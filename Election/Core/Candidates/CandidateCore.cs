@@ -190,13 +190,16 @@ internal sealed class CandidateCore
         {
             await WaitForLoopsAsync();
             if (Node.SendsHeartbeats)
-                await Loop.Heartbeat.LeaveAsync();
+                await LeaveAsync();
         }
 
         await workloadStopped;
         await Events.CompleteAsync();
         Context.Telemetry.Unregister();
     }
+
+    private Task LeaveAsync() =>
+        Task.WhenAll(Loop.Heartbeat.LeaveAsync(), Context.Environment?.LeaveAsync() ?? Task.CompletedTask);
 
     private static void ThrowIfInvalid(string election, ElectionOptions options)
     {

@@ -284,7 +284,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         if (!Lifetime.TrySetStandby(isStandby))
             return;
 
-        Work.OnStandbyChanged();
+        Work.OnPassiveChanged();
         if (Loop.IsRunning)
             Loop.LogStandby(isStandby);
     }

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -53,6 +54,7 @@ internal static class CandidateFactory
             IsUnderTest = () => IsUnderTest(services),
             ShutDownAsync = () => ShutDownAsync(services.GetRequiredService<IHost>(), candidate.Context),
         };
+        candidate.Context.Environment = CreateGuard(services, candidate, options);
         var controller = candidate.Work;
         controller.Attach(() =>
         {
@@ -64,6 +66,19 @@ internal static class CandidateFactory
         services.GetRequiredService<WarmUp>().Register(options);
         services.GetRequiredService<ConfigurationWatcher>().Watch(candidate, controller);
         return candidate;
+    }
+
+    private static EnvironmentGuard? CreateGuard(
+        IServiceProvider services, Candidate candidate, ElectionOptions options)
+    {
+        // A test chooses its own nodes. A quorum consists of its configured peers, so no other node joins by mistake.
+        var store = StoreCapabilities.Of(candidate.Store);
+        if (options.Observer || store.IsLedByTest || store.LedgerReadsNeedLeader)
+            return null;
+
+        var host = services.GetService<IHostEnvironment>();
+        var name = DeploymentName.Create(host?.ApplicationName, options.EnvironmentName ?? host?.EnvironmentName);
+        return name is null ? null : new(candidate.Core, name);
     }
 
     /// <summary>

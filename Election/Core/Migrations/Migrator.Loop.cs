@@ -294,6 +294,9 @@ internal sealed partial class Migrator
         if (_store.Error is { } error)
             return $"the store is unavailable: {error}";
 
+        if (Context.Node.IsExcluded)
+            return "the election belongs to another environment";
+
         if (!MayMigrate)
         {
             var role = Context.Node.IsObserver ? "an observer and never migrates" : "on standby and does not migrate";

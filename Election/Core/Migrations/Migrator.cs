@@ -77,7 +77,7 @@ internal sealed partial class Migrator
     /// <summary>Whether the process has what it needs. A leader and a waiting caller check the database.</summary>
     public bool IsReady => _mustVerify ? IsVerified : !IsPending;
 
-    /// <summary>False on an observer, and while this node is on standby.</summary>
+    /// <summary>False on an observer, and while this node is on standby or excluded.</summary>
     public bool MayMigrate => !Context.Node.IsPassive;
 
     /// <summary>How this process's last run has failed, or null if the migrations have succeeded since.</summary>

@@ -121,7 +121,7 @@ internal sealed class PartitionNode
     public void Refresh()
     {
         // The loop closes the leases too, but it may be blocked in the application's logger.
-        if (Context.Node.IsStandby)
+        if (Context.Node.IsPassive)
             Local.ResignAll();
 
         _mustReadPlan = true;

@@ -32,8 +32,9 @@ internal sealed class PartitionService(
 
     public int MaxPerNode => definition.Options.MaxPerNode ?? PartitionElections.MaxPartitions;
 
-    /// <summary>False while this node is on standby, or its configuration disables the service.</summary>
-    public bool IsEnabled => !Context.Node.IsPassive && !definition.Work.Override.IsDisabled;
+    /// <summary>False while this node is passive or suspected, or its configuration disables the service.</summary>
+    public bool IsEnabled => !Context.Node.IsPassive && !definition.Work.Override.IsDisabled &&
+        Context.Node.State.Exclusion == Exclusion.None;
 
     /// <summary>The most keys that the key source may list. It may always keep as many as it has.</summary>
     public int KeyLimit

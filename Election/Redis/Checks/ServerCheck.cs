@@ -48,6 +48,8 @@ internal sealed class ServerCheck
             throw RedisErrors.Unsuitable(_client, problem);
     }
 
+    public bool IsConnected => _client.IsConnected;
+
     /// <inheritdoc cref="StartCheck"/>
     public Task VerifyIfConnectedAsync(CancellationToken cancellationToken) =>
         _client.IsConnected ? VerifyAsync().AbandonOn(cancellationToken) : Task.CompletedTask;

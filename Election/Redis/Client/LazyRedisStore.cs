@@ -27,6 +27,7 @@ internal sealed class LazyRedisStore(
     {
         ReadValueAsync = ForwardReadValueAsync,
         StartCheck = CheckAsync,
+        IsConnected = () => Store.Opened is { } opened && StoreCapabilities.Of(opened).IsConnected!(),
     });
 
     private LazyConnection<IElectionStore> Store =>

@@ -79,6 +79,9 @@ internal sealed class ElectionContext
     /// </summary>
     public BackupRenewer? Backup { get; set; }
 
+    /// <summary>Null if the node has no environment, or is exempt. Must be set before the candidate starts.</summary>
+    public EnvironmentGuard? Environment { get; set; }
+
     /// <summary>
     /// Called on the election loop when a campaign ends: with the exception if it failed, or with null if it acquired
     /// the lease. Must be set before the candidate starts, and must not throw.

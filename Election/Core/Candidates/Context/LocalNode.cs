@@ -21,8 +21,11 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
 
     public bool IsStandby => State.IsStandby;
 
-    /// <summary>Whether this node refrains from leading and migrating, as an observer or a standby node.</summary>
-    public bool IsPassive => IsObserver || IsStandby;
+    /// <summary>Whether this node yields, because the election belongs to another environment.</summary>
+    public bool IsExcluded => State.Exclusion == Exclusion.Excluded;
+
+    /// <summary>Whether this node refrains from leading and migrating.</summary>
+    public bool IsPassive => IsObserver || IsStandby || IsExcluded;
 
     public NodeState State => Volatile.Read(ref _state);
 

@@ -27,6 +27,9 @@ internal sealed class TermRecorder(
 
     public Leadership Leadership => leadership;
 
+    /// <inheritdoc cref="TransitionRecorder.Deployment"/>
+    public DeploymentName? Deployment { get; init; }
+
     private TransitionFacts ObservedFacts =>
         new(leadership.Term, leadership.Since, times.LeaseDuration, leadership.Succession, null, null, null);
 
@@ -142,7 +145,8 @@ internal sealed class TermRecorder(
 
     private Task<bool> AppendAsync(TransitionFacts facts) => CallWithRetryAsync(async t =>
     {
-        await ledger.AppendAsync(leadership.Term, Transition.Log, facts.ToTransition().ToJson(), Transition.Kept, t);
+        var transition = facts.ToTransition() with { Deployment = Deployment?.ToText() };
+        await ledger.AppendAsync(leadership.Term, Transition.Log, transition.ToJson(), Transition.Kept, t);
         return true;
     });
 

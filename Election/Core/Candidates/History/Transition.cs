@@ -66,6 +66,11 @@ public sealed record Transition
     [AllowNull]
     public IReadOnlyList<TransitionStep> Steps { get; init => field = value ?? []; } = [];
 
+    /// <summary>The new leader's <see cref="DeploymentName"/> as text, or null if it has none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Deployment { get; init; }
+
     /// <inheritdoc cref="Succession.FollowsOutage"/>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -29,6 +29,9 @@ internal sealed class TransitionRecorder(
     /// <summary>Names the nodes in the log. If it is null, their node IDs are logged.</summary>
     public NodeLabels? Labels { get; init; }
 
+    /// <summary>The name that is recorded with each term, or null.</summary>
+    public DeploymentName? Deployment { get; init; }
+
     /// <summary>
     /// Starts recording the term's history in the background and returns a completed task, so that a drain never waits
     /// for the recording.
@@ -57,7 +60,13 @@ internal sealed class TransitionRecorder(
         lock (_gate)
         {
             if (_newest is null || _newest.Leadership.Token < leadership.Token)
-                _newest = new TermRecorder(leadership, ledger, times, clock, throttle, logger, Labels);
+            {
+                _newest = new TermRecorder(leadership, ledger, times, clock, throttle, logger, Labels)
+                {
+                    Deployment = Deployment,
+                };
+            }
+
             return _newest.Leadership == leadership ? _newest : null;
         }
     }

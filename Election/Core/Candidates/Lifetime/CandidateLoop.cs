@@ -223,6 +223,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         if (term is not null && Yielding.HasPreferredCandidate(term, Node.Conduct.Priority))
             Preempt(term);
 
+        _context.Environment?.OnMembersUpdated();
         var allOnStandby = Node.IsStandby && Heartbeat.Recent.All(member => member.Role == Role.Observer);
         if (allOnStandby && !_allWereOnStandby)
             ControlLog.AllOnStandby(_context.Logger, _context.Election);

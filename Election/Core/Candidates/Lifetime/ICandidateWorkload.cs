@@ -20,6 +20,9 @@ internal interface ICandidateWorkload
     /// <summary>Called once, after the candidate's loops have started.</summary>
     void OnStarted();
 
+    /// <summary>Called when <see cref="LocalNode.IsPassive"/> may have changed.</summary>
+    void OnPassiveChanged();
+
     /// <summary>Stops the work that runs outside a term.</summary>
     Task StopAsync();
 }

@@ -55,6 +55,8 @@ internal sealed partial class NodeLifetime(CandidateCore candidate)
     public bool TrySetStandby(bool isStandby) =>
         Change(state => state with { IsStandby = isStandby }).IsStandby != isStandby;
 
+    public void SetExclusion(Exclusion exclusion) => Change(state => state with { Exclusion = exclusion });
+
     /// <summary>Makes this node an observer until the result is disposed. A current term continues.</summary>
     public IDisposable Abstain() =>
         Count(static (state, change) => state with { Abstentions = state.Abstentions + change });

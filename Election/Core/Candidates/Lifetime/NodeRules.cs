@@ -28,6 +28,7 @@ internal static class NodeRules
         var awaitsSchema = state.SchemaWaits > 0 || state.Schema == SchemaNeed.Unmet;
         var lacksSchema = state.Phase == NodePhase.Migrating || (awaitsSchema && !state.RecordNeedsLeader);
         var isWilling = state is { Phase: not NodePhase.Created, IsObserver: false, Abstentions: 0 };
+        isWilling &= state.Exclusion == Exclusion.None;
         var campaigns = isWilling && resignsBecause is null && !lacksSchema;
         var ranksLast = RanksLast(state, leads);
         return new(campaigns, resignsBecause, GetPriority(state, ranksLast), ranksLast, GetAdmittedJobs(state));
@@ -40,6 +41,9 @@ internal static class NodeRules
     {
         if (state.Phase >= NodePhase.Draining)
             return LossReason.Stopped;
+
+        if (state.Exclusion == Exclusion.Excluded)
+            return LossReason.Resigned;
 
         return state is { IsStandby: false, Exit: ExitStage.None, IsRetired: false } ? null : LossReason.Resigned;
     }

@@ -12,6 +12,8 @@ internal sealed record NodeState(int Priority, bool IsObserver, bool IsStandby)
     /// <summary>Whether the node must never lead again, even if its host does not stop.</summary>
     public bool IsRetired { get; init; }
 
+    public Exclusion Exclusion { get; init; }
+
     public SchemaNeed Schema { get; init; }
 
     /// <summary>The number of callers that wait for the migrations.</summary>
@@ -65,6 +67,18 @@ internal enum ExitStage : byte
 
     /// <summary>The process is about to end, and the lease is left to expire.</summary>
     Imminent,
+}
+
+/// <summary>Whether the election belongs to another environment, as the <see cref="EnvironmentGuard"/> finds.</summary>
+internal enum Exclusion : byte
+{
+    None,
+
+    /// <summary>Its node is listed, but may have crashed. This node acquires no lease until it knows.</summary>
+    Suspected,
+
+    /// <summary>Its node is alive, so this one is passive.</summary>
+    Excluded,
 }
 
 internal enum SchemaNeed : byte

@@ -14,26 +14,42 @@ internal static class StartChecks
 
     /// <summary>Checks the servers of a candidate's store and of the given caches concurrently.</summary>
     /// <exception cref="StoreUnavailableException">A server is unsuitable.</exception>
+    /// <exception cref="InvalidOperationException">The election belongs to another environment.</exception>
     public static Task RunAsync(
         Candidate candidate, IEnumerable<IReplicaCache> caches, CancellationToken cancellationToken)
     {
-        var checks = caches.Select(cache => new StartCheck(cache.CheckAsync));
-        if (StoreCapabilities.Of(candidate.Store).StartCheck is { } ofStore)
-            checks = checks.Prepend(ofStore);
-
-        return Task.WhenAll(checks.Select(check => RunAsync(check, candidate.Context.Clock, cancellationToken)));
+        var checks = caches.Select<IReplicaCache, Task>(
+            cache => RunAsync(cache.CheckAsync, candidate.Context.Clock, cancellationToken));
+        return Task.WhenAll(checks.Prepend(CheckStoreAsync(candidate.Context, cancellationToken)));
     }
 
-    private static async Task RunAsync(StartCheck check, TimeProvider clock, CancellationToken cancellationToken)
+    /// <summary>The environment is checked only if the start has a working connection anyway.</summary>
+    private static async Task CheckStoreAsync(ElectionContext context, CancellationToken cancellationToken)
+    {
+        var store = StoreCapabilities.Of(context.Store);
+        if (store.StartCheck is not { } check || !await RunAsync(check, context.Clock, cancellationToken))
+            return;
+
+        if (context.Environment is { } environment && store.IsConnected?.Invoke() == true)
+        {
+            await environment.WaitAsync(cancellationToken);
+            await environment.ThrowIfExcludedAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Returns whether the check has completed.</summary>
+    private static async Task<bool> RunAsync(StartCheck check, TimeProvider clock, CancellationToken cancellationToken)
     {
         try
         {
             await new ValueTask(check(cancellationToken)).WithTimeout(Timeout, clock, cancellationToken);
+            return true;
         }
         catch (Exception exception) when (exception is not StoreUnavailableException { IsUnsuitable: true })
         {
             // The node starts without the server. It reports the outage, and checks the server once that responds.
             cancellationToken.ThrowIfCancellationRequested();
+            return false;
         }
     }
 }

@@ -16,8 +16,11 @@ internal sealed class JobDemand(Candidate node, string job)
 
     private Workload Workload => node.Work.Prepare();
 
-    /// <summary>A node on standby never migrates, and serves its requests on the existing schema.</summary>
-    public bool AwaitsMigrations => Workload.Migrator is { IsPending: true } && !node.Standby;
+    /// <summary>A standby or excluded node never migrates, and serves its requests on the existing schema.</summary>
+    public bool AwaitsMigrations => Workload.Migrator is { IsPending: true } && !node.Standby && !IsExcluded;
+
+    /// <inheritdoc cref="LocalNode.IsExcluded"/>
+    public bool IsExcluded => Context.Node.IsExcluded;
 
     /// <summary>Whether there is no leader by intent: in a test, or in a deployment on standby.</summary>
     public bool ExpectsNoLeader => StoreCapabilities.Of(node.Store).IsLeftLeaderless?.Invoke() ??

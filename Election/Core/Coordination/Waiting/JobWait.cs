@@ -107,6 +107,9 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private string ActInCurrentRole(
         IReadOnlyDictionary<string, string> entries, JobRecord record, CancellationToken cancellationToken)
     {
+        if (Context.Node.IsExcluded)
+            return "the election belongs to another environment";
+
         if (Context.Node.IsPassive)
         {
             var role = Context.Node.IsObserver ? "an observer" : "on standby";

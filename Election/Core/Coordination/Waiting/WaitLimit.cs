@@ -53,7 +53,7 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
             if (await waiting.CompletesWithinAsync(CheckInterval, Clock, CancellationToken.None))
                 break;
 
-            if ((CheckListener() ?? CheckMigrations() ?? CheckLeader()) is { } reason)
+            if ((CheckEnvironment() ?? CheckListener() ?? CheckMigrations() ?? CheckLeader()) is { } reason)
             {
                 await abandon.CancelAsync();
                 throw new InvalidOperationException(reason);
@@ -61,7 +61,12 @@ internal sealed class WaitLimit(Candidate node, WorkDefinition job)
         }
 
         await waiting;
+        if (CheckEnvironment() is { } conflict)
+            throw new InvalidOperationException(conflict);
     }
+
+    /// <summary>What another environment has recorded must not let this application start.</summary>
+    private string? CheckEnvironment() => Host.IsPending ? node.Context.Environment?.Conflict : null;
 
     private string? CheckListener()
     {

@@ -16,6 +16,7 @@ internal sealed class OptionsConfiguration(IConfiguration? configuration, IEnume
     [
         Text(nameof(ElectionOptions.NodeId), (options, value) => options.NodeId = value),
         Text(nameof(ElectionOptions.InstanceId), (options, value) => options.InstanceId = value),
+        Text(nameof(ElectionOptions.EnvironmentName), (options, value) => options.EnvironmentName = value),
         new(
             nameof(ElectionOptions.Address),
             "an absolute http or https URL without a password",

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AspireElection.Hosting;
 
 /// <summary>
-/// A health check that is degraded while the store is unavailable, or another election has fenced this node out.
-/// Leaders and followers are equally healthy.
+/// A health check that is degraded while the store is unavailable, another election has fenced this node out, or the
+/// election belongs to another environment. Leaders and followers are equally healthy.
 /// </summary>
 /// <param name="candidate">This node's candidate.</param>
 /// <param name="afterLeaseDuration">The status once the outage has lasted one lease duration.</param>
@@ -21,7 +21,7 @@ internal sealed class StoreCheck(Candidate candidate, HealthStatus afterLeaseDur
         if (candidate.Context.Health.IsStarved)
             return Task.FromResult(HealthCheckResult.Degraded(StoreHealth.StarvedPool));
         if (outage == TimeSpan.Zero)
-            return Task.FromResult(CheckFences());
+            return Task.FromResult(CheckOwnership());
         var description = string.Create(
             CultureInfo.InvariantCulture,
             $"the {candidate.Store.Kind} store has been unavailable for {outage.TotalSeconds:0.0} s: " +
@@ -30,8 +30,11 @@ internal sealed class StoreCheck(Candidate candidate, HealthStatus afterLeaseDur
         return Task.FromResult(new HealthCheckResult(isLong ? afterLeaseDuration : HealthStatus.Degraded, description));
     }
 
-    private HealthCheckResult CheckFences()
+    private HealthCheckResult CheckOwnership()
     {
+        if (candidate.Context.Environment?.Conflict is { } conflict)
+            return HealthCheckResult.Degraded(conflict);
+
         var partitioned = candidate.Work.Workload.Partitions?.Nodes ?? [];
         var refused = partitioned
             .Where(node => node.Local.IsFencedOut)

@@ -83,6 +83,17 @@ internal sealed class StoreProbe(
     /// <summary>Reads once, and creates a missing database. Any thread may call it.</summary>
     public async Task<MigrationRecord> ReadAsync(bool holdsLease, CancellationToken cancellationToken)
     {
+        // The record may be another environment's, in which case this node must neither trust nor change it.
+        context.Environment?.Begin();
+        var record = await ReadOrCreateAsync(holdsLease, cancellationToken);
+        if (context.Environment is { } environment)
+            await environment.WaitAsync(cancellationToken);
+
+        return record;
+    }
+
+    private async Task<MigrationRecord> ReadOrCreateAsync(bool holdsLease, CancellationToken cancellationToken)
+    {
         using var untraced = Untraced.StartRequest();
         using var call = context.Threads.Isolate(cancellationToken);
         try

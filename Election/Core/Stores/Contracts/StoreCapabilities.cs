@@ -81,6 +81,9 @@ internal sealed record StoreCapabilities
     /// <summary>Null if only a campaign finds out whether the server is unsuitable.</summary>
     public StartCheck? StartCheck { get; init; }
 
+    /// <summary>Returns whether the client is connected. Null without a <see cref="StartCheck"/>.</summary>
+    public Func<bool>? IsConnected { get; init; }
+
     /// <summary>Whether the store obeys <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
     public bool CanFailOverOnDisconnect { get; init; }
 

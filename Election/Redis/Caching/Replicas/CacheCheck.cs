@@ -25,7 +25,7 @@ internal sealed class CacheCheck<T>(CacheContext<T> cache, CacheFetcher<T> fetch
     public Task<CheckResult> RunAsync() => _check.JoinAsync(CheckAsync);
 
     /// <summary>Only the leader's own build can replace a value that is incomplete for it.</summary>
-    public bool NeedsRun(FetchResult value) => cache.Definition.HasLoader && value switch
+    public bool NeedsRun(FetchResult value) => cache.Definition.HasLoader && !cache.Job.IsExcluded && value switch
     {
         { State: SharedValueState.Missing } => true,
         { State: SharedValueState.Unusable } => value.Version!.Term < cache.Node.Leadership?.Token,

@@ -17,7 +17,7 @@ internal sealed record CacheContext<T>(
 
     public CacheJson<T> Json { get; } = new(Definition);
 
-    public MemoryCopy<T> Copy { get; } = new(Node.Context.Clock);
+    public MemoryCopy<T> Copy { get; } = new(Node.Context.Clock, Node.Context.Environment);
 
     public JobDemand Job { get; } = new(Node, Definition.Name);
 
@@ -36,7 +36,7 @@ internal sealed record CacheContext<T>(
     public bool MayLoad => Definition.HasLoader && !Job.AwaitsMigrations;
 
     /// <summary>Whether this replica loads for itself without waiting for a run, because no leader will come.</summary>
-    public bool LoadsWithoutLeader => MayLoad && Job.ExpectsNoLeader;
+    public bool LoadsWithoutLeader => MayLoad && (Job.ExpectsNoLeader || Job.IsExcluded);
 
     /// <inheritdoc cref="JobDemand.RequestRunAsync"/>
     public Task<long> RequestRunAsync(JobObservation? unlessSince = null) =>

@@ -1,7 +1,7 @@
 namespace AspireElection.Caching;
 
 /// <summary>The value that a replica serves, which never goes back to an older one. Reading takes no lock.</summary>
-internal sealed class MemoryCopy<T>(TimeProvider clock)
+internal sealed class MemoryCopy<T>(TimeProvider clock, EnvironmentGuard? environment)
 {
     private readonly Lock _gate = new();
     private volatile WarmCacheEntry<T>? _latest;
@@ -11,7 +11,8 @@ internal sealed class MemoryCopy<T>(TimeProvider clock)
     /// <summary>The latest entry, even if it is too old to be served.</summary>
     public WarmCacheEntry<T>? Latest => _latest;
 
-    public WarmCacheEntry<T>? Usable => _latest is { } entry && clock.GetTimestamp() < entry.ExpiresAt ? entry : null;
+    public WarmCacheEntry<T>? Usable =>
+        _latest is { } entry && clock.GetTimestamp() < entry.ExpiresAt && !IsForeign(entry) ? entry : null;
 
     public TimeSpan? Age => _latest is { } entry ? clock.GetElapsedTime(entry.LoadedAt) : null;
 
@@ -52,6 +53,8 @@ internal sealed class MemoryCopy<T>(TimeProvider clock)
             Interlocked.Exchange(ref _next, CreateSource()).SetResult(entry);
         }
     }
+
+    private bool IsForeign(WarmCacheEntry<T> entry) => entry.IsShared && environment?.IsForeign(entry.Term) == true;
 
     private static TaskCompletionSource<WarmCacheEntry<T>> CreateSource() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
