@@ -16,6 +16,7 @@ internal sealed class PartitionNode
     private readonly Roster _roster;
     private readonly PartitionRecords _records;
     private readonly PlanningRole _planning;
+    private readonly RenameCheck _rename;
     private readonly Departure _departure;
     private readonly NodeLog _log;
     private readonly WakeSignal _wake;
@@ -41,6 +42,7 @@ internal sealed class PartitionNode
         _roster = new Roster(Clock, Service.Self);
         Local = new LocalPartitions(Service, _wake.Set);
         _planning = new PlanningRole(Service, _ledger, _roster, Local, _wake.Set);
+        _rename = new RenameCheck(Service, _ledger);
         _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
         _records = new PartitionRecords(Context.Store, Context.Election, Service.Name, Clock);
@@ -75,7 +77,7 @@ internal sealed class PartitionNode
 
     private CommandFeed Commands => Service.Work.Commands;
 
-    /// <summary>Why this node cannot follow the stored plan, or null.</summary>
+    /// <summary>Why this node cannot follow the stored plan or must not write the first, or null.</summary>
     public string? Refusal
     {
         get
@@ -86,13 +88,14 @@ internal sealed class PartitionNode
             if (_ledger.Plan is { } stored && stored.Count != Service.Definition.Count)
                 return MapBuilder.DescribeMismatch(Service.Definition.Count, stored.Count);
 
-            return null;
+            return _rename.Refusal;
         }
     }
 
     /// <summary>Whether this node accepts partitions.</summary>
     private bool IsAvailable =>
-        !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null && !WaitsForOtherLeader;
+        !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null && !WaitsForOtherLeader &&
+        _rename.HasPassed;
 
     /// <summary>A test chooses the owners itself, so its nodes only hold back the work.</summary>
     private bool WaitsForOtherLeader =>
@@ -270,6 +273,7 @@ internal sealed class PartitionNode
         // A node must know the stored count and the leader's work before it offers to take partitions.
         if (_ledger.ReadAt == long.MinValue)
             await Task.WhenAll(refreshing, _ledger.ReadAsync(limit));
+        await _rename.RunAsync(limit);
         var reporting = ReportAsync(limit);
         await Task.WhenAll(refreshing, reporting);
         limit.ThrowIfCancellationRequested();

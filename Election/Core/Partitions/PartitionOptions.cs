@@ -10,6 +10,10 @@ public sealed class PartitionOptions
     /// Gets or sets the name under which a service's partitions and checkpoints are stored: 1 to 128 characters from
     /// <c>A-Z a-z 0-9 . _ -</c>. The default is the class name. A job has its own name, and must not set this one.
     /// </summary>
+    /// <remarks>
+    /// A new service without a name is held back if it appears to be a renamed class. Set the old name to continue from
+    /// its checkpoints, or the new one to start from the beginning.
+    /// </remarks>
     public string? Name { get; set; }
 
     /// <summary>

@@ -28,6 +28,9 @@ internal sealed class PartitionService(
 
     public string Name => definition.Name;
 
+    /// <summary>The name of this node's application, or null if it has none.</summary>
+    public string? Application => Context.Environment?.Name.Application;
+
     public CandidateId Self => node.Id;
 
     public int MaxPerNode => definition.Options.MaxPerNode ?? PartitionElections.MaxPartitions;

@@ -11,7 +11,7 @@ namespace AspireElection;
 /// </summary>
 public sealed class PartitionContext
 {
-    private const string CheckpointPrefix = "checkpoints/";
+    internal const string CheckpointPrefix = "checkpoints/";
 
     /// <summary>
     /// Initializes a new instance. A test can create one to call a service directly, with the leadership and the ledger

@@ -84,6 +84,7 @@ internal sealed class Planner(
         else
             _recoveringSince = null;
         await RemoveStaleMembersAsync(cancellationToken);
+        await RecordActivityAsync(cancellationToken);
     }
 
     /// <summary>
@@ -149,6 +150,7 @@ internal sealed class Planner(
         var continuesRecovery = stored.IsRecovering && mayContinueRecovery;
         var next = keyed with
         {
+            Application = service.Application,
             Assignments = assignments,
             Moves = MoveHistory.Append(stored.Moves, moves),
             KeyError = listed is null ? stored.KeyError : listed.Error,
@@ -183,6 +185,19 @@ internal sealed class Planner(
             PartitionLog.PlanLost(Context.Logger, Context.Election, service.Name, Times.LeaseDuration.TotalSeconds);
         foreach (var move in moves)
             PartitionMetrics.CountMove(service, move);
+    }
+
+    /// <summary>Lets the <see cref="RenameCheck"/> of a later build see when this service last ran.</summary>
+    private async Task RecordActivityAsync(CancellationToken cancellationToken)
+    {
+        var canBeRenamed = service.Definition is { Work.IsService: true, Count: > 0 };
+        if (!canBeRenamed || !leadership.IsTrusted || !ledger.IsIntact)
+            return;
+
+        var now = Clock.GetUtcNow();
+        var isRecent = now - ledger.ActiveAt < PlanLedger.ActivityPeriod;
+        if (!isRecent)
+            await ledger.WriteActiveAtAsync(leadership.Term, now, cancellationToken);
     }
 
     private async Task RemoveStaleMembersAsync(CancellationToken cancellationToken)

@@ -47,6 +47,9 @@ internal sealed record PartitionPlan(
     /// <inheritdoc cref="KeyListing.OwedSince"/>
     public DateTimeOffset? OwedSince { get; init; }
 
+    /// <summary>The application of the node that wrote the plan, or null if that is unknown.</summary>
+    public string? Application { get; init; }
+
     public IReadOnlyList<PartitionMove> Moves { get; init; } = [];
 
     /// <summary>The slots that have a key, in the order of <see cref="PartitionContext.Index"/>.</summary>

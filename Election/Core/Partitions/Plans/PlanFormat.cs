@@ -40,6 +40,7 @@ internal static class PlanFormat
             ListedAt = plan.ListedAt,
             CreatedAt = plan.CreatedAt,
             OwedSince = plan.OwedSince,
+            Application = plan.Application,
         };
         return JsonSerializer.Serialize(stored, PlanJson.Default.StoredPlan);
 
@@ -79,6 +80,7 @@ internal static class PlanFormat
             ListedAt = JobState.NullIfImplausible(stored.ListedAt),
             CreatedAt = stored.CreatedAt,
             OwedSince = JobState.NullIfImplausible(stored.OwedSince),
+            Application = stored.Application,
             Moves =
             [
                 .. stored.Moves.Where(m => NodeAt(m.From) is not null && NodeAt(m.To) is not null)
@@ -175,6 +177,9 @@ internal sealed record StoredPlan(
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? OwedSince { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Application { get; init; }
 }
 
 [JsonSourceGenerationOptions(

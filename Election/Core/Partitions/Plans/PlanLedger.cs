@@ -15,15 +15,20 @@ namespace AspireElection.Partitions;
 /// </remarks>
 internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider clock)
 {
+    /// <summary>How far <see cref="ActiveAt"/> may lag while a service with a fixed count has a planner.</summary>
+    public static readonly TimeSpan ActivityPeriod = TimeSpan.FromHours(1);
+
     private const string PlanKey = "plan";
     private const string OriginKey = "origin";
     private const string ListedKey = "listed";
     private const string RemovedKey = "removed";
+    private const string ActiveKey = "active";
 
     private string? _json;
     private string? _origin;
     private string? _removedJson;
     private DateTimeOffset? _listedAt;
+    private DateTimeOffset? _activeAt;
     private bool _isValid;
 
     /// <summary>The last valid plan. It is kept when the store loses it.</summary>
@@ -34,6 +39,9 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
     /// the last such listing.
     /// </summary>
     public DateTimeOffset? ListedAt => _listedAt > Plan?.ListedAt ? _listedAt : Plan?.ListedAt;
+
+    /// <summary>When a planner last ran, or null if unknown. A plan's version dates its planner's term.</summary>
+    public DateTimeOffset? ActiveAt => new[] { _activeAt, FencingToken.TimeOf(Plan?.Version ?? 0) }.Max();
 
     /// <summary>The removed keys that may have unfinished runs, with the time of their removal.</summary>
     public IReadOnlyDictionary<string, DateTimeOffset> Removed { get; private set; } =
@@ -70,9 +78,8 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
         if (removed != _removedJson || json != _json)
             SetRemoved(removed);
 
-        var listed = entries.GetValueOrDefault(ListedKey);
-        var hasTime = DateTimeOffset.TryParse(listed, CultureInfo.InvariantCulture, out var listedAt);
-        _listedAt = hasTime ? JobState.NullIfImplausible(listedAt) : null;
+        _listedAt = ParseTime(entries.GetValueOrDefault(ListedKey));
+        _activeAt = ParseTime(entries.GetValueOrDefault(ActiveKey));
         (_json, _origin, ReadAt) = (json, origin, sentAt);
     }
 
@@ -81,6 +88,13 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
     {
         await ledger.WriteAsync(term, ListedKey, time.ToString("O"), cancellationToken);
         _listedAt = time;
+    }
+
+    /// <summary>Stores a later <see cref="ActiveAt"/>.</summary>
+    public async Task WriteActiveAtAsync(Term term, DateTimeOffset time, CancellationToken cancellationToken)
+    {
+        await ledger.WriteAsync(term, ActiveKey, time.ToString("O"), cancellationToken);
+        _activeAt = time;
     }
 
     /// <summary>These keys are stored apart from the plan, from which an earlier release would drop them.</summary>
@@ -110,6 +124,11 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
 
         await ReadAsync(cancellationToken);
     }
+
+    private static DateTimeOffset? ParseTime(string? text) =>
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time)
+            ? JobState.NullIfImplausible(time)
+            : null;
 
     /// <summary>A key that the plan has was listed again, or the plan without it was never written.</summary>
     private void SetRemoved(string? json)

@@ -37,7 +37,10 @@ internal sealed class CommandFeed(
     /// <summary>Canceled at the next change of any command or setting. Its callbacks must not block.</summary>
     public CancellationToken Changed => Volatile.Read(ref _changed).Token;
 
-    public bool HasRead => Volatile.Read(ref _lastRead.Commands) is not null;
+    public bool HasRead => Stored is not null;
+
+    /// <summary>What the last read returned, or null before the first.</summary>
+    public JobCommands? Stored => Volatile.Read(ref _lastRead.Commands);
 
     /// <summary>The timestamp at which this node first read the latest resignation.</summary>
     public long ResignationSeenAt => Interlocked.Read(ref _resignationSeenAt);
@@ -48,6 +51,9 @@ internal sealed class CommandFeed(
         lock (_gate)
             return _known[definition.Name].For(key, existed) with { ReadAt = HasRead ? _lastRead.StartedAt : null };
     }
+
+    /// <summary>Returns whether this build has work of that name.</summary>
+    public bool Has(string name) => _known.ContainsKey(name);
 
     /// <summary>Returns the latest known order of a job's pauses and ID of its other commands, or zeros.</summary>
     public (long Pause, long Request) HighestOf(string job)
@@ -109,6 +115,10 @@ internal sealed class CommandFeed(
     /// <summary>Stores that a term was resigned, for the partitions of all nodes.</summary>
     public Task WriteResignationAsync(long term, CancellationToken cancellationToken) =>
         store.WriteAsync((_, _) => [JobCommands.ToResignationEntry(term)], cancellationToken);
+
+    /// <summary>Stores what <see cref="JobCommands.PredecessorOf"/> returns.</summary>
+    public Task WritePredecessorAsync(string service, string predecessor, CancellationToken cancellationToken) =>
+        store.WriteAsync((_, _) => [JobCommands.ToPredecessorEntry(service, predecessor)], cancellationToken);
 
     /// <summary>Wakes all schedulers and supervisors of this node.</summary>
     public void WakeSchedulers() => Interlocked.Exchange(ref _changed, new()).Cancel();

@@ -73,6 +73,9 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static (string Key, string Value) ToPartitionedEntry(string name, bool isService) =>
         (PartitionedPrefix + name, isService ? ServiceKind : "job");
 
+    public static (string Key, string Value) ToPredecessorEntry(string service, string predecessor) =>
+        ($"predecessor/{service}", predecessor);
+
     public static (string Key, string Value) ToResignationEntry(long term) =>
         (ResignationKey, term.ToString(CultureInfo.InvariantCulture));
 
@@ -147,6 +150,10 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     /// <summary>Returns true for a partitioned service, false for a partitioned job, and otherwise null.</summary>
     public bool? IsPartitionedService(string name) =>
         entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
+
+    /// <summary>Returns the service for whose checkpoints a new partitioned service was held back, or null.</summary>
+    public string? PredecessorOf(string service) =>
+        Find($"predecessor/{service}") is { } name && UntrustedText.IsName(name) ? name : null;
 
     private RequestQueue ReadOccurrences(string key, bool areBackfills)
     {

@@ -32,6 +32,11 @@ public static class FencingToken
     public static long Next(long stored, long seen, long microseconds) =>
         Math.Max(Math.Max(stored, seen) + 1, microseconds > MaxClockMicroseconds ? 0 : microseconds);
 
+    /// <summary>Returns the store's time at which a token was granted. Without a clock, that is in 1970.</summary>
+    internal static DateTimeOffset? TimeOf(long token) => token is > 0 and <= MaxClockMicroseconds
+        ? DateTimeOffset.UnixEpoch.AddTicks(token * TimeSpan.TicksPerMicrosecond)
+        : null;
+
     internal static long NextAt(long stored, long seen, DateTimeOffset now) =>
         Next(stored, seen, (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 }
