@@ -112,7 +112,7 @@ internal sealed partial class Migrator
     }
 
     /// <summary>A node that leaves standby may be serving requests on the previous schema.</summary>
-    public void OnStandbyChanged()
+    public void OnPassiveChanged()
     {
         if (MayMigrate)
             Verify();

@@ -245,7 +245,7 @@ internal sealed class PartitionNode
             (keepsWaiting || Clock.GetElapsedTime(since) < Times.LeaseDuration + KeySource.TimeLimit);
     }
 
-    /// <summary>This creates the application's job, which must not delay the reports if it blocks.</summary>
+    /// <summary>This calls the application's job, which must not delay the reports if it blocks.</summary>
     private void PollSchedule()
     {
         if (Service.Definition.Work is not JobDefinition job || !_schedulePoll.IsCompleted ||

@@ -54,8 +54,6 @@ internal abstract partial class Dialect
 
     public static Dialect Of(SqlDialect kind) => All.Single(dialect => dialect.Kind == kind);
 
-    public static string ParameterName(int index) => string.Create(CultureInfo.InvariantCulture, $"@p{index}");
-
     /// <summary>
     /// Returns the name of the place in which the session finds the table, an empty string if it is unknown or cannot
     /// vary, or null if autocommit is off. The statement is null if sessions do not differ. If a search path
@@ -108,6 +106,9 @@ internal abstract partial class Dialect
 
     /// <summary>Makes the server end the current transaction if it is idle. Null if the server cannot.</summary>
     public virtual string? LimitIdleTime(TimeSpan limit) => null;
+
+    /// <summary>Whether a successor has to wait for the idle timeout of a frozen term's transaction.</summary>
+    public virtual bool OutwaitsIdleTime => false;
 
     /// <summary>Undoes <see cref="LimitIdleTime"/>. Null if that ends with the transaction.</summary>
     public virtual string? ResetIdleTime => null;
@@ -182,6 +183,10 @@ internal abstract partial class Dialect
     /// <summary>Runs a conditional write, and returns the number of affected rows.</summary>
     public virtual Task<int> CountWrittenAsync(DbCommand write, CancellationToken cancellationToken) =>
         write.ExecuteNonQueryAsync(cancellationToken);
+
+    /// <summary>Like <see cref="CreateCommand"/>, for a text that has only one statement.</summary>
+    public virtual DbCommand CreateStatement(DbConnection connection, string sql, IReadOnlyList<object> values) =>
+        CreateCommand(connection, sql, values);
 
     public DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {
@@ -260,4 +265,6 @@ internal abstract partial class Dialect
     protected virtual void Configure(DbParameter parameter)
     {
     }
+
+    private static string ParameterName(int index) => string.Create(CultureInfo.InvariantCulture, $"@p{index}");
 }

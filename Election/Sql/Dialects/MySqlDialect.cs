@@ -25,6 +25,8 @@ internal sealed class MySqlDialect : Dialect
 
     public override string ResetIdleTime => "SET SESSION wait_timeout = DEFAULT";
 
+    public override bool OutwaitsIdleTime => true;
+
     public override bool CommitsOnCreate => true;
 
     /// <remarks>

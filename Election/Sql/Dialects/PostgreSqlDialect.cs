@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace AspireElection.Stores.Sql;
 
@@ -20,6 +21,19 @@ internal sealed partial class PostgreSqlDialect : Dialect
     public override int MaxPartitions => PartitionElections.MaxPartitions;
 
     protected override string ConnectionType => "NpgsqlConnection";
+
+    /// <summary>Positional parameters also work if the application has turned Npgsql's SQL rewriting off.</summary>
+    public static string ToPositional(string sql) => NamedParameter().Replace(
+        sql, match => FormattableString.Invariant($"${int.Parse(match.Groups[1].ValueSpan, provider: null) + 1}"));
+
+    public override DbCommand CreateStatement(DbConnection connection, string sql, IReadOnlyList<object> values)
+    {
+        var command = CreateCommand(connection, ToPositional(sql), values);
+        foreach (DbParameter parameter in command.Parameters)
+            parameter.ParameterName = "";
+
+        return command;
+    }
 
     public override string DescribeSession(TableName table) => table.Schema is not null
         ? "SELECT current_database()::text"
@@ -81,6 +95,9 @@ internal sealed partial class PostgreSqlDialect : Dialect
         "55P03" => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };
+
+    [GeneratedRegex("@p([0-9]+)")]
+    private static partial Regex NamedParameter();
 
     /// <summary>
     /// The schema is looked up first, because <c>CREATE SCHEMA IF NOT EXISTS</c> needs a permission even if it exists.

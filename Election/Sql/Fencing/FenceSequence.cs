@@ -1,4 +1,6 @@
 using System.Data.Common;
+using AspireElection.Stores.Sql;
+using AspireElection.Timing;
 
 namespace AspireElection.Fencing;
 
@@ -22,7 +24,7 @@ internal sealed class FenceSequence(FenceTable fence, Term term, OnceCommit? onc
         token => fence.Connection.BeginTransactionAsync(token).AsTask(), transaction => transaction, cancellationToken);
 
     /// <summary>Returns a transaction that holds the fence. After an exception, no transaction is open.</summary>
-    /// <param name="begin">Begins a transaction on the fence's connection. It is called again if a table is missing.</param>
+    /// <param name="begin">Begins a transaction on the fence's connection. It is called again after a rollback.</param>
     /// <param name="unwrap">Returns the driver's transaction.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StaleTermException">A newer term has written.</exception>
@@ -36,9 +38,23 @@ internal sealed class FenceSequence(FenceTable fence, Term term, OnceCommit? onc
         if (shortcut is not null && await TryAsync(TryShortcutAsync) is { } fenced)
             return fenced;
 
+        await fence.DisplaceCreatorAsync(term, cancellationToken);
         await (commits?.PrepareAsync(record!, cancellationToken) ?? fence.EnsureCreatedAsync(cancellationToken));
         await fence.EnsureRowAsync(term, cancellationToken);
-        return (await TryAsync(FenceAsync))!;
+        var startedAt = BootClock.Instance.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return (await TryAsync(FenceAsync))!;
+            }
+            catch (DbException exception) when (
+                fence.Dialect.Classify(exception) == SqlFailure.Locked &&
+                BootClock.Instance.GetElapsedTime(startedAt) < fence.LockWait)
+            {
+                // The server's limit for a lock wait is shorter than the idle timeout of a frozen predecessor.
+            }
+        }
 
         async Task<bool> TryShortcutAsync(DbTransaction transaction)
         {

@@ -42,6 +42,10 @@ internal sealed class FenceTable
     /// <inheritdoc cref="Dialect.RefusesAfterAmbientEnd"/>
     public bool CanFenceAmbientTransaction => _dialect.RefusesAfterAmbientEnd(_connection);
 
+    /// <summary>How long a frozen term can hold the fence, if a successor can only wait for it. Else zero.</summary>
+    public TimeSpan LockWait =>
+        _dialect.OutwaitsIdleTime && _idleTimeout != Timeout.InfiniteTimeSpan ? _idleTimeout : TimeSpan.Zero;
+
     /// <summary>The statement that sets the idle timeout, or null if there is none.</summary>
     public string? LimitIdleTime { get; }
 
@@ -82,10 +86,6 @@ internal sealed class FenceTable
             await CreateSeparatelyAsync(cancellationToken);
             await AdvanceAsync(transaction, term, cancellationToken);
         }
-        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
-        {
-            throw CreateMissingException(exception);
-        }
     }
 
     public TransactionGuard CreateGuard(DbTransaction transaction, Term term) =>
@@ -94,6 +94,16 @@ internal sealed class FenceTable
     /// <summary>Returns a watch for an error that the idle timeout causes from now on.</summary>
     public IdleTimeoutWatch WatchIdleTimeout() =>
         new(_connection, LimitIdleTime is null ? Timeout.InfiniteTimeSpan : _idleTimeout, BootClock.Instance);
+
+    /// <summary>Waits for an older term that is creating the table in its transaction, and may be frozen.</summary>
+    public async Task DisplaceCreatorAsync(Term term, CancellationToken cancellationToken)
+    {
+        if (_dialect.Kind != SqlDialect.PostgreSql || await ExistsAsync(null, cancellationToken))
+            return;
+
+        await using var transaction = await _connection.BeginTransactionAsync(cancellationToken);
+        await DisplaceOlderAsync(transaction, term, isTableMissing: true, cancellationToken);
+    }
 
     /// <summary>Creates the table before a transaction begins.</summary>
     public async Task EnsureCreatedAsync(CancellationToken cancellationToken)
@@ -113,6 +123,10 @@ internal sealed class FenceTable
         catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
         {
             // Another session has created it.
+        }
+        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
+        {
+            throw CreateMissingException(exception);
         }
     }
 
@@ -148,14 +162,31 @@ internal sealed class FenceTable
     public async Task<bool> AdvanceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
         var isAnnounced = await DisplaceOlderAsync(transaction, term, isTableMissing: false, cancellationToken);
-        await ExecuteAsync(transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
-        await using var advance = _dialect.CreateCommand(_connection, _dialect.AdvanceFence(_table), ValuesOf(term));
-        advance.Transaction = transaction;
-        if (await _dialect.TryWriteAsync(advance, cancellationToken))
-            return isAnnounced;
+        try
+        {
+            await using var insert = CreateLockingCommand(transaction, _dialect.InsertFence(_table), [term.Election]);
+            await insert.ExecuteNonQueryAsync(cancellationToken);
+            await using var advance = CreateLockingCommand(transaction, _dialect.AdvanceFence(_table), ValuesOf(term));
+            if (await _dialect.TryWriteAsync(advance, cancellationToken))
+                return isAnnounced;
+        }
+        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
+        {
+            throw CreateMissingException(exception);
+        }
 
         ElectionTelemetry.StaleWriteRefused(term, _target);
         throw new StaleTermException(term);
+    }
+
+    private DbCommand CreateLockingCommand(DbTransaction? transaction, string sql, object[] values)
+    {
+        var command = _dialect.CreateStatement(_connection, sql, values);
+        command.Transaction = transaction;
+        if (command.CommandTimeout > 0)
+            command.CommandTimeout += (int)LockWait.TotalSeconds;
+
+        return command;
     }
 
     private async Task<bool> DisplaceOlderAsync(

@@ -11,7 +11,7 @@ namespace AspireElection.Fencing;
 /// <param name="clock">Measures the transaction's age.</param>
 internal sealed class IdleTimeoutWatch(DbConnection connection, TimeSpan limit, TimeProvider clock)
 {
-    private const string PostgresIdleTimeout = "25P03";
+    public const string PostgresIdleTimeout = "25P03";
 
     private readonly long _startedAt = clock.GetTimestamp();
 

@@ -109,8 +109,17 @@ internal sealed class TransactionGuard(
         CheckAsync(dialect.CheckTransaction(table), isAsync: true, cancellationToken);
 
     /// <inheritdoc cref="ThrowIfEndedAsync"/>
-    public void ThrowIfEnded() =>
-        CheckAsync(dialect.CheckTransaction(table), isAsync: false, CancellationToken.None).GetAwaiter().GetResult();
+    public void ThrowIfEnded()
+    {
+        try
+        {
+            CheckAsync(dialect.CheckTransaction(table), isAsync: false, default).GetAwaiter().GetResult();
+        }
+        catch (DbException idle) when (idle.SqlState == IdleTimeoutWatch.PostgresIdleTimeout)
+        {
+            throw CreateEndedException(idle);
+        }
+    }
 
     /// <summary>Returns whether the transaction can no longer commit.</summary>
     public Task<bool> HasEndedAsync() => HasEndedAsync(isAsync: true);

@@ -25,7 +25,7 @@ internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect diale
         if (fence.LimitIdleTime is { } settings)
             Add(batch, settings, []);
 
-        Add(batch, PostgresFenceHolders.Announce, [term.Election, term.Token, fence.Name.Qualified], isNamed: false);
+        Add(batch, PostgresFenceHolders.Announce, [term.Election, term.Token, fence.Name.Qualified]);
         Add(batch, dialect.TryAdvanceFence(fence.Name), FenceTable.ValuesOf(term));
         var table = record is null ? null : CommitTable.NameBeside(fence);
         if (record is not null)
@@ -52,14 +52,13 @@ internal sealed class PostgresShortcut(FenceTable fence, PostgreSqlDialect diale
         }
     }
 
-    private static void Add(DbBatch batch, string sql, object[] values, bool isNamed = true)
+    private static void Add(DbBatch batch, string sql, object[] values)
     {
         var command = batch.CreateBatchCommand();
-        command.CommandText = sql;
-        foreach (var (index, value) in values.Index())
+        command.CommandText = PostgreSqlDialect.ToPositional(sql);
+        foreach (var value in values)
         {
             var parameter = command.CreateParameter();
-            parameter.ParameterName = isNamed ? Dialect.ParameterName(index) : "";
             parameter.Value = value;
             command.Parameters.Add(parameter);
         }

@@ -154,6 +154,20 @@ public sealed class SharedEnvironmentTests
         });
 
     [Fact]
+    public void Production_that_stops_for_its_upgrade_gets_the_election_back() => Deployment.Run(async deployment =>
+    {
+        var old = await StartAsync(deployment, Unnamed);
+        await deployment.StartAsync(In(Staging));
+        await deployment.StopAsync(old);
+        await deployment.DelayAsync(30);
+
+        var updated = await AssertStartsImmediatelyAsync(deployment, Production);
+        await deployment.DelayAsync(90);
+
+        await AssertLeadsAloneAsync(deployment, updated, Production);
+    });
+
+    [Fact]
     public void A_blue_green_switch_to_a_node_with_another_name_ends_with_a_leader() =>
         Deployment.Run(async deployment =>
         {

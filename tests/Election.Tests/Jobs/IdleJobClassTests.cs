@@ -45,6 +45,18 @@ public sealed class IdleJobClassTests : SimulatedHostTests
     });
 
     [Fact]
+    public void A_former_leader_keeps_no_instance() => Run(async () =>
+    {
+        await using var replica = await LeadAsync();
+        await World.DelayAsync(SeveralReads);
+
+        replica.Node.Standby = true;
+        await World.DelayAsync(SeveralReads);
+
+        Assert.Equal((0, 0), (_probe.LiveJobs, _probe.LiveScopes));
+    });
+
+    [Fact]
     public void A_schedule_that_the_property_reads_changes_without_a_new_instance() => Run(async () =>
     {
         await using var replica = await LeadAsync();

@@ -88,6 +88,37 @@ public sealed class CommitOnceServerTests
     }
 
     [Fact]
+    public async Task On_MariaDB_a_successor_waits_for_the_idle_timeout_although_its_other_timeouts_are_shorter()
+    {
+        await using var server = await StartAsync("mariadb");
+        await using var source = Open(server, "Default Command Timeout=2");
+        await using (var setup = Open(server, ""))
+            await ExecuteAsync(setup, "SET GLOBAL innodb_lock_wait_timeout = 3");
+        var options = new CommitOnceOptions { Fence = new() { IdleTimeout = TimeSpan.FromSeconds(5) } };
+        await using var other = Open(server, "");
+        await other.CommitOnceAsync(Run(0), (_, _) => Task.CompletedTask);
+        await using var frozen = await SqlFencedTransaction.BeginAsync(other, _leader.Leadership.Term, options.Fence);
+        _leader = new TestLeadership(token: 2);
+
+        Assert.True(await source.CommitOnceAsync(Run(1), options, (_, _) => Task.CompletedTask));
+    }
+
+    [Fact]
+    public async Task On_PostgreSQL_a_successor_ends_a_frozen_transaction_that_is_creating_the_fence_table()
+    {
+        await using var server = await StartAsync("postgres");
+        await using var source = Open(server, "");
+        await using var connection = await source.OpenConnectionAsync();
+        var frozen = await connection.BeginTransactionAsync();
+        await frozen.FenceAsync(_leader.Leadership.Term);
+        _leader = new TestLeadership(token: 2);
+        var options = new CommitOnceOptions { Fence = new() { IdleTimeout = TimeSpan.FromSeconds(2) } };
+
+        Assert.True(await source.CommitOnceAsync(Run(0), options, (_, _) => Task.CompletedTask));
+        await Assert.ThrowsAnyAsync<DbException>(() => frozen.CommitAsync());
+    }
+
+    [Fact]
     public async Task On_PostgreSQL_a_successor_ends_a_frozen_transaction_long_before_its_idle_timeout()
     {
         await using var server = await StartAsync("postgres");

@@ -172,7 +172,7 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
         var terms = ListNamedTerms(members, history);
         var foreignTerms = terms.Where(term => own.ConflictsWith(term.Name)).Select(term => term.Token);
         Volatile.Write(ref _foreignTerm, foreignTerms.Append(_foreignTerm).Max());
-        if (own.IsProduction == BelongsToProduction(members, terms))
+        if (own.IsProduction == BelongsToProduction(members, history, terms))
             WarnAbout(rivals.Find(IsProvenLive));
         else
             await YieldIfLiveAsync(rivals, cancellationToken);
@@ -211,12 +211,13 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
     }
 
     /// <summary>
-    /// Production yields only on evidence. A member without a name may be a node of Production that has not been
-    /// updated yet, whose terms have no name either.
+    /// Production yields only on evidence. A term or a member without a name may be that of an earlier release in
+    /// Production.
     /// </summary>
-    private bool BelongsToProduction(IReadOnlyList<Member> members, List<NamedTerm> terms)
+    private bool BelongsToProduction(
+        IReadOnlyList<Member> members, IReadOnlyList<Transition> history, List<NamedTerm> terms)
     {
-        if (terms.Count == 0 || terms.Exists(term => term.Name.IsProduction))
+        if (terms.Count == 0 || terms.Exists(term => term.Name.IsProduction) || history.Any(t => t.Deployment is null))
             return true;
 
         return members.Any(member => IsActive(member) && _names.Of(member) is null);

@@ -84,6 +84,10 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         foreach (var job in jobs)
             await job.TokenCanceled;
 
+        // A partitioned job is polled by its node, and not by a term.
+        foreach (var job in Slots.Select(slot => slot.Definition).OfType<JobDefinition>())
+            await (term.Partition is null ? job.ReleaseAsync() : default);
+
         void StartOthers(Func<string, bool> isAdmitted)
         {
             var admitted = waiting.FindAll(loop => loop.Names.Any(isAdmitted));

@@ -104,6 +104,9 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
         return Schedule != previous;
     }
 
+    /// <summary>Called when the polls end, so that this node holds nothing which a successor needs.</summary>
+    public ValueTask ReleaseAsync() => job is IReloadableJob reloadable ? reloadable.ReleaseAsync() : default;
+
     private async ValueTask<JobSchedule> ReloadAsync()
     {
         if (job is IReloadableJob reloadable)
@@ -125,4 +128,7 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 internal interface IReloadableJob
 {
     ValueTask ReloadAsync();
+
+    /// <summary>Releases what the reloads keep, until the next one.</summary>
+    ValueTask ReleaseAsync();
 }
