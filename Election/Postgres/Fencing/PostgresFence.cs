@@ -1,4 +1,3 @@
-using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using Npgsql;
 

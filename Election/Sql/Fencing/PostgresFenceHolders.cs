@@ -1,8 +1,9 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Fencing;
 
 /// <summary>
 /// Lets a term end the fenced PostgreSQL transactions of older terms. If a leader vanishes while its transaction reads

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using AspireElection.Stores;
 using AspireElection.Stores.Sql;
 
 namespace AspireElection.Fencing;
