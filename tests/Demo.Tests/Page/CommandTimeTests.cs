@@ -27,6 +27,8 @@ public sealed class CommandTimeTests
     [InlineData("2026-10-24T02:30:00", false, false)]
     [InlineData("2026-10-24T02:30:00-05:00", false, true)]
     [InlineData("24 Oct 02:30 UTC", false, true)]
+    [InlineData("8 Mar 02:30 UTC", false, false)]
+    [InlineData("8 Mar 2026 02:30 UTC", false, true)]
     [InlineData("24 Oct 02:30 UTC-03:30", false, true)]
     [InlineData("24 Oct 02:30 UTC+19:00", false, false)]
     [InlineData("25 Oct 02:30 Europe/Berlin", true, false)]

@@ -27,7 +27,10 @@ internal static partial class TimeInput
     /// <param name="now">The current time.</param>
     /// <param name="isUtcImplied">Whether a time without a zone is UTC, rather than possibly a local time.</param>
     public static DateTimeOffset? ParseUnambiguous(string text, DateTimeOffset now, bool isUtcImplied) =>
-        Read(text, now) is { IsRepeated: false } input && (input.HasZone || isUtcImplied) ? input.Time : null;
+        Read(text, now) is { IsRepeated: false, MayMeanLastYear: false } input &&
+        (input.HasZone || isUtcImplied)
+            ? input.Time
+            : null;
 
     private static Input? Read(string text, DateTimeOffset now)
     {
@@ -65,7 +68,11 @@ internal static partial class TimeInput
             return null;
 
         var hasZone = parts["zone"].Success || parts["offset"].Success;
-        return new(Combine(date, time, zone), hasZone, zone.IsAmbiguousTime(date.ToDateTime(time)));
+        var lacksYear = ParseFullDate(parts["date"].Value) is null;
+        return new(Combine(date, time, zone), hasZone, zone.IsAmbiguousTime(date.ToDateTime(time)))
+        {
+            MayMeanLastYear = lacksYear && date > today.AddDays(1),
+        };
     }
 
     private static TimeZoneInfo? FindZone(GroupCollection parts)
@@ -112,5 +119,9 @@ internal static partial class TimeInput
     /// <param name="Time">The time.</param>
     /// <param name="HasZone">Whether the text has a zone or an offset.</param>
     /// <param name="IsRepeated">Whether its zone has that local time twice, because daylight saving ends.</param>
-    private sealed record Input(DateTimeOffset Time, bool HasZone, bool IsRepeated = false);
+    private sealed record Input(DateTimeOffset Time, bool HasZone, bool IsRepeated = false)
+    {
+        /// <summary>Whether a date without a year lies ahead, although commands act on the past.</summary>
+        public bool MayMeanLastYear { get; init; }
+    }
 }
