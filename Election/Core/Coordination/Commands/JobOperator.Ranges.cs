@@ -27,7 +27,7 @@ internal sealed partial class JobOperator
         var (observed, _, _) = await ObserveRangeAsync(job, filter, cancellationToken);
         var (from, through) = GetTimes(filter);
         var now = Now;
-        return observed.Where(filter.Selects)
+        return observed.Where(each => each.Matches(filter))
             .OrderBy(each => each.Commands.Key, StringComparer.Ordinal)
             .SelectMany(each => each.ListUnfinished(from, through, now));
     }
@@ -40,7 +40,7 @@ internal sealed partial class JobOperator
         ThrowIfDisabled(state);
         observed.RemoveAll(each => each.IsRemoved);
         var (from, through) = GetTimes(filter);
-        var count = observed.Where(filter.Selects).Sum(each => each.CountRetryable(from, through));
+        var count = observed.Where(each => each.Matches(filter)).Sum(each => each.CountRetryable(from, through));
         if (count > 0)
             await EnqueueRetryAsync(job, ToRequest(filter, from, through), observed, earlier, cancellationToken);
 
@@ -53,7 +53,7 @@ internal sealed partial class JobOperator
         using var detached = CallerContext.Leave();
         var (observed, _, earlier) = await ObserveRangeAsync(job, filter, cancellationToken);
         var (from, through) = GetTimes(filter);
-        var listing = observed.FindAll(each => filter.Selects(each) && each.CountDismissible(from, through) > 0);
+        var listing = observed.FindAll(each => each.Matches(filter) && each.CountDismissible(from, through) > 0);
         var request = ToRequest(filter, from, through);
         if (listing.Count > 0)
             await EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken);

@@ -38,7 +38,9 @@ public sealed class OneVerdictTests
         var health = await Deployment.HealthOfAsync(replica);
         Assert.Equal(isHealthy, !health.Contains(Name, StringComparison.Ordinal));
         Assert.Equal([reason], MeasureReasons(replica));
-        Assert.Equal(isHealthy ? null : health, await ReadRowAsync(cluster));
+        // A row has no value that changes every second.
+        var row = health.Replace(" by 120 s", "", StringComparison.Ordinal);
+        Assert.Equal(isHealthy ? null : row, await ReadRowAsync(cluster));
         var banner = await ReadBannerAsync(cluster);
         Assert.Equal(isHealthy ? Condition.Healthy : Condition.Warning, banner.Condition);
         Assert.Equal(isHealthy, !banner.Headline.Contains(Name, StringComparison.Ordinal));

@@ -14,6 +14,4 @@ public sealed record RunFilter
 
     /// <summary>Gets the key of the only partition to include, such as a tenant, or null for all.</summary>
     public string? Key { get; init; }
-
-    internal bool Selects(ObservedJob job) => Key is null || job.Commands.Key == Key;
 }

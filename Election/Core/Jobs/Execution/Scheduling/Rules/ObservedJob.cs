@@ -125,6 +125,8 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
         return schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now);
     }
 
+    public bool Matches(RunFilter filter) => filter.Key is null || Commands.Key == filter.Key;
+
     /// <summary>Whether an occurrence is running, or starts again without a command.</summary>
     public bool IsAttempting(DateTimeOffset time) => !IsRemoved && IsCurrentOpen && Current!.Time == time;
 
