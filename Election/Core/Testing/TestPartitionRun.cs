@@ -10,18 +10,14 @@ internal static class TestPartitionRun
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Runs all partitions of a node. Returns the first failed state, or else the first.</summary>
-    public static async Task<JobState> RunAllAsync(PartitionNode node, CancellationToken cancellationToken)
+    public static async Task<JobState> RunAllAsync(
+        PartitionNode node, TestKeys listing, CancellationToken cancellationToken)
     {
-        var leases = node.Local.GetLeases().FindAll(lease => lease.IsHeld);
-        if (leases.Count == 0)
-        {
-            throw new InvalidOperationException(
-                $"The node owns no partition of the job '{node.Service.Name}'. Call " +
-                $"{nameof(TestElection.RunPartitionAsync)}, or {nameof(TestElection.AssignPartitionAsync)} first.");
-        }
-
-        var keys = leases.Select(lease => lease.Key).Order(StringComparer.Ordinal);
-        var states = await Task.WhenAll(keys.Select(key => RunAsync(node, key, cancellationToken)));
+        var keys = listing.IsChosenByTest(node)
+            ? ListOwned(node)
+            : ListDue(node, await listing.AssignAllAsync(node, cancellationToken));
+        var runs = keys.Order(StringComparer.Ordinal).Select(key => RunAsync(node, key, cancellationToken));
+        var states = await Task.WhenAll(runs);
         return states.FirstOrDefault(state => state.Status == LeaderJobStatus.Failed) ?? states[0];
     }
 
@@ -58,6 +54,24 @@ internal static class TestPartitionRun
             if (number > earlierRuns)
                 ended.TrySetResult(state);
         }
+    }
+
+    private static List<string> ListOwned(PartitionNode node)
+    {
+        List<string> keys = [.. node.Local.GetLeases().Where(lease => lease.IsHeld).Select(lease => lease.Key)];
+        return keys.Count > 0 ? keys : throw new InvalidOperationException(
+            $"The node owns no partition of the job '{node.Service.Name}'. Call " +
+            $"{nameof(TestElection.RunPartitionAsync)}, or {nameof(TestElection.AssignPartitionAsync)} first.");
+    }
+
+    private static List<string> ListDue(PartitionNode node, List<PartitionKey> listed)
+    {
+        var now = node.Service.Work.Clock.GetUtcNow();
+        var time = node.Service.Definition.Work.Schedule is { IsCron: true } cron ? cron.LatestOccurrence(now) : now;
+        List<string> keys = [.. listed.Where(key => key.Includes(time)).Select(key => key.Key)];
+        return keys.Count > 0 ? keys : throw new InvalidOperationException(
+            $"The key source of the job '{node.Service.Name}' lists no key for {time:u}. " +
+            $"Add one, or call {nameof(TestElection.RunPartitionAsync)} with any key.");
     }
 
     private static InvalidOperationException CreateLostException(string job, string key) =>

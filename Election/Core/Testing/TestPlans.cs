@@ -22,35 +22,41 @@ internal sealed class TestPlans(
     private readonly SemaphoreSlim _oneAtATime = new(1);
     private readonly HashSet<PartitionNode> _nodes = [];
 
-    /// <summary>Assigns a partition to a node and revokes it from all others, or revokes it from that node.</summary>
-    public async Task SetOwnerAsync(PartitionNode node, string key, bool owns, CancellationToken cancellationToken)
+    /// <summary>Assigns partitions to a node and revokes them from all others, or only from that node.</summary>
+    public async Task SetOwnerAsync(
+        PartitionNode node, IReadOnlyList<PartitionKey> keys, bool owns, CancellationToken cancellationToken)
     {
         await _oneAtATime.WaitAsync(cancellationToken);
         try
         {
             _nodes.Add(node);
             var peers = _nodes.Where(peer => peer.Service.PlanElection == node.Service.PlanElection).ToList();
-            var mustRelease = owns ? peers.Where(peer => peer != node) : [node];
-            var previous = mustRelease.Where(peer => peer.Local.Find(key) is not null).ToList();
+            var previous = (
+                from peer in owns ? peers.Where(peer => peer != node) : [node]
+                from key in keys
+                where peer.Local.Find(key.Key) is not null
+                select (Owner: peer, Key: key)).ToList();
             if (previous.Count > 0)
-                await WriteAsync(node, key, null, peers, cancellationToken);
-            foreach (var peer in previous)
-                await RevokeAsync(peer, key, cancellationToken);
+                await WriteAsync(node, [.. previous.Select(each => each.Key)], null, peers, cancellationToken);
+            await Task.WhenAll(previous.Select(each => RevokeAsync(each.Owner, each.Key.Key, cancellationToken)));
             if (!owns)
                 return;
-            await WriteAsync(node, key, node.Service.Self, peers, cancellationToken);
+            await WriteAsync(node, keys, node.Service.Self, peers, cancellationToken);
             var heldBackUntil = clock.After(MaxWaitForOnceJob);
-            await UntilAsync(
-                () => HasStarted(node, key) || (IsHeldBack(node, key) && clock.GetTimestamp() > heldBackUntil),
-                cancellationToken);
-            await UntilAsync(() => node.Map.Partitions.Any(IsOwnedByNode), cancellationToken);
+            foreach (var key in keys.Select(each => each.Key))
+            {
+                await UntilAsync(
+                    () => HasStarted(node, key) || (IsHeldBack(node, key) && clock.GetTimestamp() > heldBackUntil),
+                    cancellationToken);
+                await UntilAsync(
+                    () => node.Map.Partitions.Any(each => each.Key == key && each.Owner == node.Service.Self),
+                    cancellationToken);
+            }
         }
         finally
         {
             _oneAtATime.Release();
         }
-
-        bool IsOwnedByNode(PartitionState partition) => partition.Key == key && partition.Owner == node.Service.Self;
     }
 
     private static bool IsHeldBack(PartitionNode node, string key) =>
@@ -98,7 +104,7 @@ internal sealed class TestPlans(
 
     private async Task WriteAsync(
         PartitionNode node,
-        string key,
+        IReadOnlyList<PartitionKey> keys,
         CandidateId? owner,
         List<PartitionNode> peers,
         CancellationToken cancellationToken)
@@ -107,10 +113,21 @@ internal sealed class TestPlans(
         var ledger = new PlanLedger(store, election, clock);
         await ledger.ReadAsync(cancellationToken);
         var plan = ledger.Plan ?? PartitionPlan.Unassigned(count);
-        plan = plan.WithKeys(plan.Keys.OfType<string>().Append(key).ToHashSet());
-        var assignments = plan.Keys.Zip(plan.Assignments, (slot, planned) => slot == key ? new(owner) : planned);
-        await ledger.WriteAsync(
-            new Term(election, Writer, 1), plan with { Assignments = [.. assignments] }, cancellationToken);
+        var changed = keys.Select(each => each.Key).ToHashSet();
+        plan = plan.WithKeys(plan.Keys.OfType<string>().Concat(changed).ToHashSet());
+        var assignments = plan.Keys.Zip(
+            plan.Assignments, (slot, planned) => slot is not null && changed.Contains(slot) ? new(owner) : planned);
+        plan = plan with { Assignments = [.. assignments] };
+        if (node.Service.Definition.TracksListings)
+        {
+            var listings = plan.Listings.ToDictionary();
+            foreach (var key in keys)
+                listings[key.Key] = new KeyListing { Begins = key.Begins, Ends = key.Ends };
+
+            plan = plan with { Listings = listings, ListedAt = node.Service.Work.Clock.GetUtcNow() };
+        }
+
+        await ledger.WriteAsync(new Term(election, Writer, 1), plan, cancellationToken);
         peers.ForEach(peer => peer.Refresh());
     }
 }

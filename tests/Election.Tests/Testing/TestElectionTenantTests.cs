@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Partitions;
 using AspireElection.Testing;
 using AspireElection.Tests.Partitions;
 
@@ -8,6 +9,8 @@ namespace AspireElection.Tests.Testing;
 /// <summary>Tests how an application's test runs a tenant's job, and awaits its result.</summary>
 public sealed class TestElectionTenantTests
 {
+    private static readonly JobSchedule EveryMinute = JobSchedule.Cron("* * * * *");
+
     private readonly Cluster _cluster = new();
     private readonly List<string> _bills = [];
 
@@ -53,6 +56,68 @@ public sealed class TestElectionTenantTests
 
         Assert.Equal(["north"], _bills);
     });
+
+    [Fact]
+    public void A_leader_runs_a_due_job_for_the_listed_tenants_until_it_loses() => _cluster.Run(async () =>
+    {
+        var never = DateTimeOffset.UnixEpoch.AddYears(200);
+        var (test, node) = await StartAsync(EveryMinute, [new("north"), new("south"), new("future", Begins: never)]);
+
+        await test.LeadAsync(node);
+        await Simulation.Poll.UntilAsync(() => _bills.Count == 2, "both are billed", within: TimeSpan.FromMinutes(2));
+        await test.LoseAsync(node);
+        await Task.Delay(TimeSpan.FromMinutes(2), Simulation.Poll.Clock);
+
+        Assert.Equal(["north", "south"], _bills.Order());
+    });
+
+    [Fact]
+    public void A_job_runs_for_the_tenants_that_are_listed_at_the_call() => _cluster.Run(async () =>
+    {
+        List<PartitionKey> tenants = [new("left")];
+        var (test, node) = await StartAsync(JobSchedule.Cron("0 0 1 7 *"), tenants);
+        await test.LeadAsync(node);
+        tenants.Clear();
+        var none = await Assert.ThrowsAsync<InvalidOperationException>(() => test.RunJobAsync(node, "invoices"));
+
+        tenants.AddRange([new("north"), new("ended", Ends: DateTimeOffset.UnixEpoch.AddYears(31))]);
+        await test.RunJobAsync(node, "invoices");
+
+        Assert.Contains("lists no key", none.Message, StringComparison.Ordinal);
+        Assert.Equal(["north"], _bills);
+    });
+
+    [Fact]
+    public void A_tenant_that_the_test_assigns_replaces_the_listed_ones() => _cluster.Run(async () =>
+    {
+        var (test, node) = await StartAsync(JobSchedule.Manual, [new("north"), new("south")]);
+        await test.LeadAsync(node);
+
+        await test.AssignPartitionAsync(node, "invoices", "south");
+        await test.RunJobAsync(node, "invoices");
+
+        Assert.Equal(["south"], _bills);
+    });
+
+    [Fact]
+    public void A_failing_key_source_does_not_keep_a_node_from_leading() => _cluster.Run(async () =>
+    {
+        var (test, node) = await StartAsync();
+
+        await test.LeadAsync(node);
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => test.RunJobAsync(node, "invoices"));
+
+        Assert.True(node.IsLeader);
+        Assert.Contains("No database.", error.Message, StringComparison.Ordinal);
+    });
+
+    private async Task<(TestElection Test, Candidate Node)> StartAsync(JobSchedule schedule, List<PartitionKey> tenants)
+    {
+        var test = _cluster.UseTestElection();
+        var replica = await _cluster.StartAsync("a", election => election.AddPartitionedJob(
+            "invoices", schedule, (_, _) => Task.FromResult<IEnumerable<PartitionKey>>([.. tenants]), BillAsync));
+        return (test, replica.Node);
+    }
 
     private async Task<(TestElection Test, Candidate Node)> StartAsync()
     {
