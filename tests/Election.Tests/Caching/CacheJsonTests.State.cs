@@ -93,6 +93,8 @@ public sealed partial class CacheJsonTests
         Shared<IReadOnlyDictionary<string, Rate>>(rates.ToFrozenDictionary(rate => rate.Code));
         Shared<IReadOnlyDictionary<string, Rate>>(rates.ToDictionary(rate => rate.Code).AsReadOnly());
         Shared<IReadOnlyCollection<Rate>>(rates.ToFrozenSet());
+        Shared<IReadOnlySet<Rate>>(rates.ToFrozenSet());
+        Shared(new Box<IReadOnlySet<string>>(rates.Select(rate => rate.Code).ToHashSet()));
         Shared<IEnumerable<KeyValuePair<string, DayOfWeek>>>(new Dictionary<string, DayOfWeek> { ["a"] = 0 });
         Shared(rates.Select(rate => new Group { Name = rate.Code }));
     }
