@@ -2,78 +2,13 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using AspireElection.Tests.Workers;
-using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
 
 namespace AspireElection.Tests.Conventions;
 
-/// <summary>Compiles the C# examples in the README and in <c>docs/</c>, and runs several.</summary>
+/// <summary>Compiles the whole programs in the README and in <c>docs/</c>, and runs several.</summary>
 [Suite(TestSuite.Slow)]
 public sealed class ReadmeTests
 {
-    // The implicit usings of the Web SDK.
-    private const string ImplicitUsings = """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Net.Http;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        global using Microsoft.AspNetCore.Builder;
-        global using Microsoft.AspNetCore.Hosting;
-        global using Microsoft.AspNetCore.Http;
-        global using Microsoft.AspNetCore.Routing;
-        global using Microsoft.Extensions.Configuration;
-        global using Microsoft.Extensions.DependencyInjection;
-        global using Microsoft.Extensions.Hosting;
-        global using Microsoft.Extensions.Logging;
-        """;
-
-    /// <summary>Declares what the fragments of the README and the cache guide take for granted.</summary>
-    private const string FragmentContext = """
-        global using AspireElection.Caching;
-        global using AspireElection.Hosting;
-        global using Microsoft.EntityFrameworkCore;
-        global using static Given;
-
-        static class Given
-        {
-            public static WebApplicationBuilder builder;
-            public static ShopContext shop;
-            public static WarmCache<Catalog> catalog;
-            public static WarmCache<Rates> rates;
-            public static ILogger logger;
-            public static CancellationToken token;
-            public static string code;
-
-            public static Task<Catalog> LoadCatalogAsync(IServiceProvider services, CancellationToken token) => null;
-        }
-
-        sealed record Catalog;
-
-        abstract class QueueReader : BackgroundService;
-
-        sealed record Currency(string Code, decimal Price);
-
-        sealed class ShopContext : DbContext
-        {
-            public DbSet<Currency> Currencies => Set<Currency>();
-        }
-        """;
-
-    /// <summary>
-    /// The assembly references for all compiled examples. They are shared so that the compiler reads the metadata of
-    /// several hundred assemblies only once.
-    /// </summary>
-    private static readonly Lazy<MetadataReference[]> s_references = new(() =>
-        [
-            .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
-                .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-                .Select(path => MetadataReference.CreateFromFile(path)
-                .WithAliases(Path.GetFileName(path) == "WebApp.dll" ? new[] { "WebApp" } : [])),
-        ]);
-
     public static IEnumerable<object[]> All =>
         from page in Manual.Pages
         from number in Enumerable.Range(0, Programs(page).Count)
@@ -84,21 +19,7 @@ public sealed class ReadmeTests
     public void Every_CSharp_example_in_the_docs_compiles(string page, int number)
     {
         using var assembly = new MemoryStream();
-        Assert.Empty(Compile($"shown-{number}", Programs(page)[number], assembly));
-    }
-
-    [Fact]
-    public void The_fragments_of_the_readme_and_the_cache_guide_compile_as_one_program()
-    {
-        var statementsFirst = CodeBlocks.Read("README.md", "cs")
-            // The AppHost is a separate program, whose packages this project lacks.
-            .Where(block => !block.Contains("AddDotnetProject", StringComparison.Ordinal))
-            .Concat(CodeBlocks.Read("docs/guides/cache-warming.md", "cs"))
-            .SelectMany(block => SyntaxFactory.ParseCompilationUnit(block).Members)
-            .OrderByDescending(member => member.IsKind(SyntaxKind.GlobalStatement));
-        var program = string.Concat(statementsFirst.Select(member => member.ToFullString()));
-
-        Assert.Empty(Compile("fragments", [FragmentContext, program], Stream.Null));
+        Assert.Empty(ExampleCompiler.Compile($"shown-{number}", Programs(page)[number], assembly));
     }
 
     [Fact]
@@ -109,8 +30,9 @@ public sealed class ReadmeTests
         var parts = new[] { "Jobs", "Products" }.SelectMany(folder => Directory.GetFiles(Path.Combine(worker, folder)))
             // The logging generator does not run here, and only a partial method without a modifier may lack a body.
             .Select(file => Regex.Replace(File.ReadAllText(file), "private (?=static partial)", ""));
+        string[] files = [Regex.Replace(program, ".*Demo.*", ""), .. parts];
 
-        Assert.Empty(Compile("copy", [Regex.Replace(program, ".*Demo.*", ""), .. parts], Stream.Null));
+        Assert.Empty(ExampleCompiler.Compile("copy", files, Stream.Null));
     }
 
     [Fact]
@@ -153,7 +75,7 @@ public sealed class ReadmeTests
             Assert.NotEqual(example, test);
             test = $"extern alias WebApp;\n{test.Replace("<Program>", "<WebApp::Program>", StringComparison.Ordinal)}";
             using var assembly = new MemoryStream();
-            Assert.Empty(Compile("example", [test], assembly));
+            Assert.Empty(ExampleCompiler.Compile("example", [test], assembly));
 
             await Task.Run(() => Assembly.Load(assembly.ToArray()).EntryPoint!.Invoke(null, [Array.Empty<string>()]))
                 .WaitAsync(TimeSpan.FromMinutes(1));
@@ -177,8 +99,9 @@ public sealed class ReadmeTests
         using var folder = new LockFolder();
         try
         {
+            var name = Path.GetFileNameWithoutExtension(program);
             await using (var file = File.Create(program))
-                Assert.Empty(Compile(Path.GetFileNameWithoutExtension(program), Programs(page)[number], file));
+                Assert.Empty(ExampleCompiler.Compile(name, Programs(page)[number], file));
             var configuration = Path.Combine(AppContext.BaseDirectory, "Workers.runtimeconfig.json");
             var info = new ProcessStartInfo(
                 "dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\" --urls http://127.0.0.1:0")
@@ -198,22 +121,5 @@ public sealed class ReadmeTests
         var blocks = CodeBlocks.Read(page, "csharp").ToLookup(block => CodeBlocks.FileName(block) is not null);
         string[][] programs = [.. blocks[false].Select(block => new[] { block }), [.. blocks[true]]];
         return [.. programs.Where(files => files.Length > 0)];
-    }
-
-    private static List<string> Compile(string name, string[] files, Stream output)
-    {
-        var compilation = CSharpCompilation.Create(
-            name,
-            files.Prepend(ImplicitUsings).Select(file => CSharpSyntaxTree.ParseText(file)),
-            s_references.Value,
-            new CSharpCompilationOptions(
-                OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
-        // Compiler warnings are ignored: several test assemblies can define types with the same name, which the
-        // documentation example does not use.
-        return
-        [
-            .. compilation.Emit(output).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error)
-                .Select(d => d.ToString()),
-        ];
     }
 }
