@@ -49,7 +49,9 @@ internal sealed class ElectionLines(DotnetProjectResource worker, IResource page
     /// <summary>Returns null until a run has succeeded or was skipped.</summary>
     private string? SummarizeCache(ResourceEvent job)
     {
-        var hasRunWithoutError = job.Snapshot.StartTimeStamp is not null && Read(job, "election.job.lastError") is null;
+        // The row of a frequent job has no times, but it names the node of the last run.
+        var hasRun = Read(job, "election.job.node") is not null;
+        var hasRunWithoutError = hasRun && Read(job, "election.job.lastError") is null;
         return Read(job, "election.job.status") switch
         {
             "Skipped" => "the workers run without a cache",
