@@ -46,7 +46,7 @@ internal static class ListenUrls
     /// <summary>Configures the web server to listen only on the specified URLs.</summary>
     public static void Listen(this IWebHostBuilder host, string urls) => host
         .UseUrls(urls)
-        // Kestrel's own endpoint settings would win, and could open a host that is believed to be on loopback.
+        // Kestrel's own endpoint settings would take precedence, and could expose a host whose URLs are loopback.
         .PreferHostingUrls(true)
         // Clear ASPNETCORE_HTTP_PORTS, whose ports are either included in the URLs or overridden. Kestrel would log a
         // warning about them.

@@ -7,7 +7,7 @@ namespace AspireElection.Workers.Jobs;
 
 /// <summary>
 /// A partitioned job that bills each tenant exactly once for every occurrence, also after a pause or an outage. Each
-/// minute stands for a night. The table has no unique key, so only <c>CommitOnceAsync</c> prevents a second invoice.
+/// minute simulates a night. The table has no unique key, so only <c>CommitOnceAsync</c> prevents a second invoice.
 /// </summary>
 internal sealed partial class Invoices(WorkerSettings settings, ILogger<Invoices> logger) : ILeaderJob
 {

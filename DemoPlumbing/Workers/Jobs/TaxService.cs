@@ -1,7 +1,7 @@
 namespace AspireElection.Workers.Jobs;
 
 /// <summary>
-/// Stands for an external service that one tenant's invoices need. It is unavailable while it is paused, so the Pause
+/// Simulates an external service that one tenant's invoices need. It is unavailable while it is paused, so the Pause
 /// button of the election page or the Aspire dashboard makes that tenant fail on every replica.
 /// </summary>
 internal sealed class TaxService : BackgroundService

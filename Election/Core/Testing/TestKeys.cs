@@ -26,26 +26,11 @@ internal sealed class TestKeys(TestPlans plans)
     /// Assigns the keys of a new leader's jobs that wait for an occurrence or a request. Other work would start
     /// immediately, which a test that is about something else does not expect.
     /// </summary>
-    public async Task AssignWaitingJobsAsync(Candidate leader, CancellationToken cancellationToken)
-    {
-        foreach (var node in leader.Work.Workload.Partitions?.Nodes ?? [])
-        {
-            var waits = node.Service.Definition.Work.Schedule is { IsCron: true } or { IsManual: true };
-            if (!waits || !node.Service.IsEnabled || IsChosenByTest(node))
-                continue;
-
-            try
-            {
-                await AssignAllAsync(node, cancellationToken);
-            }
-            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
-            {
-                // The test may have left out the database of a job that it does not run.
-                var context = node.Service.Context;
-                PartitionLog.KeySourceFailed(context.Logger, context.Election, node.Service.Name, exception);
-            }
-        }
-    }
+    public Task AssignWaitingJobsAsync(Candidate leader, CancellationToken cancellationToken) => Task.WhenAll(
+        from node in leader.Work.Workload.Partitions?.Nodes ?? []
+        where node.Service.Definition.Work.Schedule is { IsCron: true } or { IsManual: true }
+        where node.Service.IsEnabled && !IsChosenByTest(node)
+        select AssignOrLogAsync(node, cancellationToken));
 
     /// <summary>Lists a job's keys, makes a node the owner of those for which it has room, and returns them.</summary>
     public async Task<List<PartitionKey>> AssignAllAsync(PartitionNode node, CancellationToken cancellationToken)
@@ -85,6 +70,20 @@ internal sealed class TestKeys(TestPlans plans)
                 $"The key source of the job '{job.Name}' failed: {UntrustedText.Line(exception.Message)} " +
                 $"To run a key without it, call {nameof(TestElection.RunPartitionAsync)}.",
                 exception);
+        }
+    }
+
+    private async Task AssignOrLogAsync(PartitionNode node, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await AssignAllAsync(node, cancellationToken);
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The test may have left out the database of a job that it does not run.
+            var context = node.Service.Context;
+            PartitionLog.KeySourceFailed(context.Logger, context.Election, node.Service.Name, exception);
         }
     }
 

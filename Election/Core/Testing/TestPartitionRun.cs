@@ -11,11 +11,11 @@ internal static class TestPartitionRun
 
     /// <summary>Runs all partitions of a node. Returns the first failed state, or else the first.</summary>
     public static async Task<JobState> RunAllAsync(
-        PartitionNode node, TestKeys listing, CancellationToken cancellationToken)
+        PartitionNode node, TestKeys testKeys, CancellationToken cancellationToken)
     {
-        var keys = listing.IsChosenByTest(node)
+        var keys = testKeys.IsChosenByTest(node)
             ? ListOwned(node)
-            : ListDue(node, await listing.AssignAllAsync(node, cancellationToken));
+            : ListDue(node, await testKeys.AssignAllAsync(node, cancellationToken));
         var runs = keys.Order(StringComparer.Ordinal).Select(key => RunAsync(node, key, cancellationToken));
         var states = await Task.WhenAll(runs);
         return states.FirstOrDefault(state => state.Status == LeaderJobStatus.Failed) ?? states[0];

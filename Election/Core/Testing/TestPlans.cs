@@ -48,16 +48,19 @@ internal sealed class TestPlans(
                 await UntilAsync(
                     () => HasStarted(node, key) || (IsHeldBack(node, key) && clock.GetTimestamp() > heldBackUntil),
                     cancellationToken);
-                await UntilAsync(
-                    () => node.Map.Partitions.Any(each => each.Key == key && each.Owner == node.Service.Self),
-                    cancellationToken);
             }
+
+            var assigned = keys.Select(each => each.Key).ToHashSet();
+            await UntilAsync(() => assigned.IsSubsetOf(ListOwnedInMap(node)), cancellationToken);
         }
         finally
         {
             _oneAtATime.Release();
         }
     }
+
+    private static IEnumerable<string> ListOwnedInMap(PartitionNode node) =>
+        node.Map.Partitions.Where(partition => partition.Owner == node.Service.Self).Select(partition => partition.Key);
 
     private static bool IsHeldBack(PartitionNode node, string key) =>
         node.Service.Gate.Wait is not null && node.Local.Find(key) is { Runner.IsPlanned: true };

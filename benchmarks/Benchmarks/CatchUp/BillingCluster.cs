@@ -27,7 +27,7 @@ internal sealed class BillingCluster(string library, BillingPlan plan, string co
             throw new TimeoutException($"{library} had not stored its tenants before the first night");
     }
 
-    /// <summary>Starts new processes, and returns the timestamp at which their schedulers were told to start.</summary>
+    /// <summary>Starts new processes, and returns the timestamp at which it sent their start command.</summary>
     public async Task<long> StartAsync()
     {
         for (var i = 0; i < NodeCount; i++)

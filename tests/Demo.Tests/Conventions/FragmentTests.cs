@@ -4,7 +4,7 @@ namespace AspireElection.Tests.Conventions;
 [Suite(TestSuite.Slow)]
 public sealed class FragmentTests
 {
-    /// <summary>The namespaces that the fragments use, and the types that stand for the reader's own.</summary>
+    /// <summary>The namespaces that the fragments use, and placeholders for the reader's types.</summary>
     private const string Declarations = """
         global using System.Collections.Frozen;
         global using System.Data.Common;

@@ -14,7 +14,7 @@ public sealed class SharedEnvironmentTests
     private const string Production = "Production";
     private const string Staging = "Staging";
 
-    /// <summary>Stands for a node of a release that reports no name.</summary>
+    /// <summary>Simulates a node of a release that reports no name.</summary>
     private const string Unnamed = "";
 
     private readonly List<string> _runs = [];

@@ -111,6 +111,45 @@ public sealed class TestElectionTenantTests
         Assert.Contains("No database.", error.Message, StringComparison.Ordinal);
     });
 
+    [Fact]
+    public void A_blocked_key_source_does_not_hold_back_the_tenants_of_another_job() => _cluster.Run(async () =>
+    {
+        var test = _cluster.UseTestElection();
+        var never = new TaskCompletionSource<IEnumerable<string>>();
+        var replica = await _cluster.StartAsync("a", election => election
+            .AddPartitionedJob("exports", JobSchedule.Manual, (_, token) => never.Task.WaitAsync(token), BillAsync)
+            .AddPartitionedJob("invoices", EveryMinute, 2, BillAsync));
+
+        await test.LeadAsync(replica.Node);
+
+        await Simulation.Poll.UntilAsync(() => _bills.Count == 2, "both are billed", within: TimeSpan.FromMinutes(2));
+        Assert.Equal(["0", "1"], _bills.Order());
+    });
+
+    [Fact]
+    public void The_listed_tenants_move_to_the_next_leader() => _cluster.Run(async () =>
+    {
+        var test = _cluster.UseTestElection();
+        var first = await _cluster.StartAsync("a", AddInvoices("a"));
+        var second = await _cluster.StartAsync("b", AddInvoices("b"));
+        await test.LeadAsync(first.Node);
+
+        await test.LeadAsync(second.Node);
+
+        await Simulation.Poll.UntilAsync(() => _bills.Count == 2, "both are billed", within: TimeSpan.FromMinutes(2));
+        Assert.Equal(["b north", "b south"], _bills.Order());
+
+        Action<ElectionBuilder> AddInvoices(string id) => election => election.AddPartitionedJob(
+            "invoices",
+            EveryMinute,
+            (_, _) => Task.FromResult<IEnumerable<string>>(["north", "south"]),
+            (context, _) =>
+            {
+                _bills.Add($"{id} {context.Partition!.Key}");
+                return Task.CompletedTask;
+            });
+    });
+
     private async Task<(TestElection Test, Candidate Node)> StartAsync(JobSchedule schedule, List<PartitionKey> tenants)
     {
         var test = _cluster.UseTestElection();

@@ -35,7 +35,7 @@ internal static partial class JobText
         var local = TimeZoneInfo.ConvertTime(when, zone ?? TimeZoneInfo.Utc);
         var date = (when - now).Duration() < TimeSpan.FromDays(180) ? "d MMM" : "d MMM yyyy";
         var time = local.Second == 0 ? "HH:mm" : "HH:mm:ss";
-        // In the hour that repeats, the zone's name would stand for two times.
+        // In the hour that repeats, the zone's name would be ambiguous.
         var place = zone?.IsAmbiguousTime(when) == true ? Invariant($"UTC{local:zzz}") : zone?.Id ?? "UTC";
         return $"{local.ToString($"{date} {time}", CultureInfo.InvariantCulture)} {place}";
     }
