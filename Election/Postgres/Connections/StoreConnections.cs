@@ -21,6 +21,7 @@ internal sealed class StoreConnections : IDisposable
     private readonly DataSourceCopies _copies;
     private readonly PrimaryLocator _locator;
     private readonly TimeProvider _clock;
+    private volatile NpgsqlConnectionStringBuilder? _poolSettings;
     private long _endSessionAt;
 
     /// <exception cref="StoreUnavailableException">This Npgsql version would drop a root certificate.</exception>
@@ -98,7 +99,7 @@ internal sealed class StoreConnections : IDisposable
         }
 
         var primary = _locator.Current;
-        var settings = CreatePoolSettings();
+        var settings = GetPoolSettings(_locator.CurrentHost);
         var call = RunAsync();
         if (primary is null)
             return await call;
@@ -140,10 +141,21 @@ internal sealed class StoreConnections : IDisposable
     /// <summary>Npgsql sets the TCP options on any socket, and a Unix socket refuses them.</summary>
     private static bool IsUnixSocket(string? host) => Path.IsPathRooted(host) || host is ['@', ..];
 
-    private NpgsqlConnectionStringBuilder CreatePoolSettings()
+    /// <summary>The settings are reused, because parsing them costs the client more than a statement does.</summary>
+    private NpgsqlConnectionStringBuilder GetPoolSettings(string host)
     {
-        var settings = _locator.SettingsFor(_locator.CurrentHost);
+        if (_poolSettings is { } known && known.Host == host)
+            return known;
+
+        return _poolSettings = CreatePoolSettings(host);
+    }
+
+    private NpgsqlConnectionStringBuilder CreatePoolSettings(string host)
+    {
+        var settings = _locator.SettingsFor(host);
         settings.Pooling = true;
+        // The statements leave no state in their session, and a reset would undo the connection's initializer.
+        settings.NoResetOnClose = true;
         settings.MinPoolSize = 0;
         settings.MaxPoolSize = MaxPooledConnections;
         // The application may allow its own statements any time, for which a dead connection would hold up the ledger.

@@ -32,7 +32,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task A_login_that_gets_its_permissions_from_a_connection_initializer_can_acquire_a_lease()
+    public async Task A_login_that_gets_its_permissions_from_a_connection_initializer_can_use_a_lease_and_its_ledger()
     {
         await Server.QueryAsync($"""
             CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;
@@ -40,10 +40,33 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
             """);
         var login =
             new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" };
-        await Acquire(
-            WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}"),
-            CreateCandidacy("node-1"));
+        var store = WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}");
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
         Assert.Equal("node-1", await QueryScalarAsync<string>($"SELECT node_id FROM {_name}.election_terms"));
+
+        // The read reuses the pooled connection of the write.
+        await store.WriteAsync(grant.Term, "key", "value", TestCancellation);
+        Assert.Equal("value", (await store.ReadAsync(Election, "", TestCancellation))["key"]);
+    }
+
+    [Fact]
+    public async Task A_store_with_a_connection_string_does_not_read_the_catalog_of_types()
+    {
+        await Server.QueryAsync($"CREATE ROLE {_name} LOGIN PASSWORD 'secret'");
+        await Server.QueryAsync($"CREATE DATABASE {_name} OWNER {_name}");
+        var settings = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Database = _name };
+        await using (var administrator = NpgsqlDataSource.Create(settings))
+        {
+            await using var revoke = administrator.CreateCommand("REVOKE SELECT ON pg_enum FROM PUBLIC");
+            await revoke.ExecuteNonQueryAsync(TestCancellation);
+        }
+
+        settings.Username = _name;
+        settings.Password = "secret";
+        var store = DisposeAfterTest(new PostgresStore(settings.ConnectionString, Clock));
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
+        await store.WriteAsync(grant.Term, "key", "value", TestCancellation);
+        Assert.Equal("value", (await store.ReadAsync(Election, "", TestCancellation))["key"]);
     }
 
     [Fact]
@@ -98,7 +121,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
 
     private PostgresStore WithInitializer(string connectionString, string sql)
     {
-        var builder = new NpgsqlDataSourceBuilder($"{connectionString};No Reset On Close=true")
+        var builder = new NpgsqlDataSourceBuilder(connectionString)
             .UsePhysicalConnectionInitializer(
                 _ => throw new NotSupportedException(),
                 async connection =>

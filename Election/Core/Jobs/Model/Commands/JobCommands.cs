@@ -83,17 +83,17 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public long ResignedTerm => ParseId(Find(ResignationKey)) ?? 0;
 
     /// <summary>Returns the last pause or resume command for a job, or null if there was none.</summary>
-    public PauseCommand? PauseOf(string job) => Read($"pause/{job}", JobControlJson.Default.PauseCommand);
+    public PauseCommand? PauseOf(string job) => Read($"pause/{job}", json => json.PauseCommand);
 
     /// <inheritdoc cref="Commands.Disabling"/>
-    public PauseCommand? DisablingOf(string job) => Read($"disabled/{job}", JobControlJson.Default.PauseCommand);
+    public PauseCommand? DisablingOf(string job) => Read($"disabled/{job}", json => json.PauseCommand);
 
     public string? Find(string key) => entries.GetValueOrDefault(key);
 
     /// <summary>Returns the last run request for a job, or null if there was none.</summary>
     public RunRequest? RunRequestOf(string job)
     {
-        var request = Read($"request/{job}", JobControlJson.Default.RunRequest);
+        var request = Read($"request/{job}", json => json.RunRequest);
         if (request?.Id is not (> 0 and < MaxOrder))
             request = null;
 
@@ -105,7 +105,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     }
 
     public CancelCommand? CancelOf(string job) =>
-        Read($"cancel/{job}", JobControlJson.Default.CancelCommand) is { Id: < MaxOrder, Runs: not null } command
+        Read($"cancel/{job}", json => json.CancelCommand) is { Id: < MaxOrder, Runs: not null } command
             ? command with { By = UntrustedText.Line(command.By) }
             : null;
 
@@ -168,7 +168,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     /// <summary>Returns an empty queue if the stored one is missing or damaged, and omits damaged requests.</summary>
     private RequestQueue ReadQueue(string key)
     {
-        var stored = Read(key, JobControlJson.Default.RequestQueue);
+        var stored = Read(key, json => json.RequestQueue);
         if (stored is not { Id: < MaxOrder, Requests: not null })
             return RequestQueue.None;
 
@@ -176,6 +176,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         return new(stored.Id, [.. valid.Take(RequestQueue.MaxCount)]);
     }
 
-    private T? Read<T>(string key, JsonTypeInfo<T> type)
-        where T : class => Find(key) is { } json ? UntrustedJson.Parse(json, type) : null;
+    /// <summary>Creating a JSON contract is expensive, and most jobs never receive a command.</summary>
+    private T? Read<T>(string key, Func<JobControlJson, JsonTypeInfo<T>> contract)
+        where T : class => Find(key) is { } json ? UntrustedJson.Parse(json, contract(JobControlJson.Default)) : null;
 }
