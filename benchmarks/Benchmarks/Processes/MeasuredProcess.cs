@@ -41,12 +41,22 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     /// Reads the process's CPU clock. .NET reports another process's CPU time in steps of 10 ms, which is what an idle
     /// process uses in half a minute.
     /// </summary>
-    private double ReadCpuSeconds()
+    public double ReadCpuSeconds()
     {
         Span<long> time = stackalloc long[2];
         if (GetCpuClock(Process.Id, out var clock) != 0 || ReadClock(clock, time) != 0)
             throw new InvalidOperationException("the measured process has exited");
         return time[0] + time[1] / 1e9;
+    }
+
+    /// <summary>
+    /// Returns the resident memory in MB that no file backs. The runtime maps its compiled code twice, so Linux counts
+    /// that as shared memory, although no other process uses it.
+    /// </summary>
+    public double ReadPrivateMemory()
+    {
+        var folder = $"/proc/{Process.Id}";
+        return (ReadStatusField(folder, "RssAnon:") + ReadStatusField(folder, "RssShmem:")) * 1024 / 1e6;
     }
 
     private Dictionary<string, long> ReadContextSwitches()
@@ -68,7 +78,8 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     }
 
     private static long ReadStatusField(string folder, string field) => long.Parse(
-        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..],
+        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..]
+            .Replace("kB", "", StringComparison.Ordinal),
         CultureInfo.InvariantCulture);
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]

@@ -7,11 +7,15 @@ namespace AspireElection.Benchmarks.Report;
 internal sealed class IdleWorkersTable(Findings findings)
 {
     public const string WithoutElection = "without an election";
+    public const string WithHangfire = "Hangfire on PostgreSQL";
+    public const string WithBareLock = "a bare advisory lock";
+    public const string StartCpu = "CPU time to start";
+    public const string Private = "private memory";
     public const string Cpu = "CPU time";
     public const string WakeUps = "wake-ups per second";
     public const string WorkingSet = "working set";
 
-    private static readonly string[] s_measurements = [Cpu, WakeUps, WorkingSet];
+    private static readonly string[] s_measurements = [Cpu, WakeUps, WorkingSet, Private, StartCpu];
 
     private static readonly string[] s_workers =
     [
@@ -20,6 +24,8 @@ internal sealed class IdleWorkersTable(Findings findings)
         TitleOf(Names.Redis, Role.Leader),
         TitleOf(Names.Postgres, Role.Follower),
         TitleOf(Names.Postgres, Role.Leader),
+        WithHangfire,
+        WithBareLock,
     ];
 
     /// <summary>The text of this part in <see cref="MethodPage"/>.</summary>
@@ -28,6 +34,11 @@ internal sealed class IdleWorkersTable(Findings findings)
         exports no telemetry. It is measured after {IdleWorkers.WarmUp.TotalMinutes} minutes, because background JIT
         compilation adds to the CPU time until then. Wake-ups are counted over all threads. The working set includes
         the store's client library, the runtime's shared libraries, and garbage that has not been collected yet.
+
+        - **Private memory** is the part of the working set that no file backs (`RssAnon` and `RssShmem`).
+        - The **CPU time to start** is that of a process's first {IdleWorkers.StartTime.TotalSeconds} s, with existing
+          tables and one process at a time. A leader also runs its job then, whereas Hangfire waits for the full hour.
+        - **Hangfire** is one server with default settings. The **bare lock** is `pg_advisory_lock` in an open session.
         """);
 
     /// <summary>The section of the benchmark page.</summary>
@@ -46,5 +57,8 @@ internal sealed class IdleWorkersTable(Findings findings)
     public static string FigureName(string worker, string measurement) => Names.Of("Idle worker", worker, measurement);
 
     private string[] FormatRow(string worker) =>
-        [worker, .. s_measurements.Select(m => FiguresTable.Cell(findings.Find(FigureName(worker, m))))];
+    [
+        worker,
+        .. s_measurements.Select(m => findings.Find(FigureName(worker, m)) is { } row ? FiguresTable.Cell(row) : "–"),
+    ];
 }
