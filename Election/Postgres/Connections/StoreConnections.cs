@@ -154,8 +154,10 @@ internal sealed class StoreConnections : IDisposable
     {
         var settings = _locator.SettingsFor(host);
         settings.Pooling = true;
-        // The statements leave no state in their session, and a reset would undo the connection's initializer.
-        settings.NoResetOnClose = true;
+        // The statements leave no state in their session, so they need no reset. But a reset also undoes an
+        // initializer's search path, and the existing ledger is then in the login's schema unless one is configured.
+        if (!HasInitializer || Schema is not null)
+            settings.NoResetOnClose = true;
         settings.MinPoolSize = 0;
         settings.MaxPoolSize = MaxPooledConnections;
         // The application may allow its own statements any time, for which a dead connection would hold up the ledger.

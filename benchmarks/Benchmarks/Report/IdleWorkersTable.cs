@@ -38,7 +38,8 @@ internal sealed class IdleWorkersTable(Findings findings)
         - **Private memory** is the part of the working set that no file backs (`RssAnon` and `RssShmem`).
         - The **CPU time to start** is that of a process's first {IdleWorkers.StartTime.TotalSeconds} s, with existing
           tables and one process at a time. A leader also runs its job then, whereas Hangfire waits for the full hour.
-        - **Hangfire** is one server with default settings. The **bare lock** is `pg_advisory_lock` in an open session.
+        - **Hangfire** is one server with default settings: five workers per core, which poll every 15 s.
+        - The **bare lock** is `pg_advisory_lock` in an open session, without a job.
         """);
 
     /// <summary>The section of the benchmark page.</summary>

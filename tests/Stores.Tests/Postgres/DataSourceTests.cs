@@ -32,21 +32,37 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task A_login_that_gets_its_permissions_from_a_connection_initializer_can_use_a_lease_and_its_ledger()
+    public async Task A_login_that_gets_its_permissions_from_a_connection_initializer_can_acquire_a_lease()
     {
-        await Server.QueryAsync($"""
-            CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;
-            CREATE ROLE {_name} LOGIN NOINHERIT PASSWORD 'secret' IN ROLE {_name}_owner
-            """);
-        var login =
-            new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" };
-        var store = WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}");
-        var grant = await Acquire(store, CreateCandidacy("node-1"));
+        var login = await CreateLoginWithoutPermissionsAsync();
+        await Acquire(
+            WithInitializer(login, $"SET ROLE {_name}_owner; SET search_path = {_name}"), CreateCandidacy("node-1"));
         Assert.Equal("node-1", await QueryScalarAsync<string>($"SELECT node_id FROM {_name}.election_terms"));
+    }
 
-        // The read reuses the pooled connection of the write.
+    [Fact]
+    public async Task A_reused_pooled_connection_keeps_the_role_of_its_initializer()
+    {
+        var source = CreateSource(await CreateLoginWithoutPermissionsAsync(), $"SET ROLE {_name}_owner");
+        var store = DisposeAfterTest(new PostgresStore(source, Clock) { Schema = _name });
+        var grant = await Acquire(store, CreateCandidacy("node-1"));
         await store.WriteAsync(grant.Term, "key", "value", TestCancellation);
         Assert.Equal("value", (await store.ReadAsync(Election, "", TestCancellation))["key"]);
+    }
+
+    [Fact]
+    public async Task Without_a_schema_a_reused_pooled_connection_reads_the_ledger_on_the_search_path_of_its_login()
+    {
+        await Server.QueryAsync($"CREATE SCHEMA {_name}");
+        var earlierRelease = CreateStore();
+        var grant = await Acquire(earlierRelease, CreateCandidacy("node-1"));
+        await earlierRelease.WriteAsync(grant.Term, "key", "value", TestCancellation);
+        var source = CreateSource(Server.ConnectionString, $"SET search_path = {_name}");
+        var store = DisposeAfterTest(new PostgresStore(source, Clock));
+
+        await store.ListAsync(Election, TestCancellation);
+
+        Assert.Contains("key", await store.ReadAsync(Election, "", TestCancellation));
     }
 
     [Fact]
@@ -119,16 +135,29 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
         await Acquire(store, CreateCandidacy("node-1"));
     }
 
-    private PostgresStore WithInitializer(string connectionString, string sql)
+    private async Task<string> CreateLoginWithoutPermissionsAsync()
+    {
+        await Server.QueryAsync($"""
+            CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;
+            CREATE ROLE {_name} LOGIN NOINHERIT PASSWORD 'secret' IN ROLE {_name}_owner
+            """);
+        return new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" }
+            .ConnectionString;
+    }
+
+    private PostgresStore WithInitializer(string connectionString, string sql) =>
+        DisposeAfterTest(new PostgresStore(CreateSource($"{connectionString};No Reset On Close=true", sql), Clock));
+
+    private NpgsqlDataSource CreateSource(string connectionString, string initializer)
     {
         var builder = new NpgsqlDataSourceBuilder(connectionString)
             .UsePhysicalConnectionInitializer(
                 _ => throw new NotSupportedException(),
                 async connection =>
                 {
-                    await using var command = new NpgsqlCommand(sql, connection);
+                    await using var command = new NpgsqlCommand(initializer, connection);
                     await command.ExecuteNonQueryAsync();
                 });
-        return DisposeAfterTest(new PostgresStore(DisposeAfterTest(builder.Build()), Clock));
+        return DisposeAfterTest(builder.Build());
     }
 }
