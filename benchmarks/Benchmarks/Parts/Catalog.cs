@@ -22,6 +22,7 @@ internal static class Catalog
         new WarmCaches(),
         new BusyJobs(),
         new CatchUps(),
+        new OperatorCalls(),
         new RecordStoreFailovers(),
         new SqlStatements(),
         new PartitionMoves("partitions", 110, Subject.OnBothStores(NodeKind.OwnRemote, Subject.ComparedCount)),

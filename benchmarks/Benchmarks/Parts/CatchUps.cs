@@ -3,25 +3,18 @@ using AspireElection.Benchmarks.Report;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>Measures how fast the nights of an outage are billed, and the calls that read every tenant.</summary>
+/// <summary>Measures how fast the nights of an outage are billed.</summary>
 internal sealed class CatchUps : IPart
 {
     private const int MaxRounds = 3;
 
     private static readonly TimeSpan s_preparationTime = TimeSpan.FromSeconds(25);
 
-    /// <summary>Lets the nodes acquire their partitions and become idle.</summary>
-    private static readonly TimeSpan s_settlingTime = TimeSpan.FromSeconds(25);
-
     public string Name => "catch-up";
 
     public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(150) * Math.Min(run.Rounds, MaxRounds);
 
-    public async Task MeasureAsync(Run run)
-    {
-        await run.TryAsync(CatchUpTable.FigureOf(Names.Own), () => CompareAsync(run));
-        await run.TryAsync(CatchUpTable.FigureOf(OperatorCall.RunJobAsync), () => TimeCallsAsync(run));
-    }
+    public Task MeasureAsync(Run run) => run.TryAsync(CatchUpTable.FigureOf(Names.Own), () => CompareAsync(run));
 
     private static async Task CompareAsync(Run run)
     {
@@ -55,23 +48,6 @@ internal sealed class CatchUps : IPart
                 times[cluster.Library].Add((await cluster.CatchUpAsync(run.Stop)).TotalMilliseconds);
 
             Progress.Show(cluster.Library);
-        }
-    }
-
-    private static async Task TimeCallsAsync(Run run)
-    {
-        var plan = BillingPlan.After(TimeSpan.FromHours(1), CatchUpTable.ManyTenants);
-        await using var cluster = new BillingCluster(Names.Own, plan, await run.Servers.NewDatabaseAsync());
-        await cluster.PrepareAsync();
-        await cluster.StartAsync();
-        await Task.Delay(s_settlingTime, run.Stop);
-        foreach (var call in Enum.GetValues<OperatorCall>())
-        {
-            List<double> times = [];
-            for (var round = 0; round < (call == OperatorCall.RunJobAsync ? 1 : MaxRounds); round++)
-                times.Add(await cluster.FirstNode.ExecuteAsync($"{call}"));
-
-            run.Add(new Figure(CatchUpTable.FigureOf(call), "ms", times));
         }
     }
 }

@@ -18,7 +18,8 @@ internal sealed class CatchUpTable(Findings findings)
           With **`CommitOnceAsync`** around the statement, the table has no index, and the write is fenced.
         - **Quartz** is clustered, with one trigger per tenant that ignores misfires, and polls every second. Its job
           requests recovery.
-        - **The calls** are timed on one of three idle nodes that share 4,000 tenants. `RunJobAsync` is called once.
+        - **The calls** are timed on one of three idle nodes that share 4,000 tenants, 75 s after their start.
+          `RunJobAsync` is called once.
         """;
 
     private static readonly string[] s_libraries = [Names.Own, Names.OwnCommitOnce, Names.Quartz];
@@ -29,7 +30,7 @@ internal sealed class CatchUpTable(Findings findings)
 
         {TextTable.Of(["measurement", $"{Names.Own}:", "with `CommitOnceAsync`:", $"{Names.Quartz}:"], Rows)}
 
-        {findings.Caption([FigureOf(Names.Own)])}
+        {findings.Caption([FigureOf(Names.Own), FigureOf(OperatorCall.RunJobAsync)])}
 
         Three nodes [bill the tenants](../../benchmarks/README.md#catching-up-after-an-outage) on PostgreSQL.
         """;

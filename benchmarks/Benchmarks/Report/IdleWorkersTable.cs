@@ -50,7 +50,9 @@ internal sealed class IdleWorkersTable(Findings findings)
 
         {findings.Caption(s_workers.Select(worker => FigureName(worker, Cpu)))}
 
-        Each worker is [a generic host with one hourly job](../../benchmarks/README.md#an-idle-worker).
+        Each worker is [a generic host with one hourly job](../../benchmarks/README.md#an-idle-worker). A leader costs
+        more than Hangfire, mainly because the JIT compiler compiles more code: it also renews a lease, watches the
+        members, records its history, and prepares its handover.
         """;
 
     public static string TitleOf(string store, Role role) => $"{role.ToString().ToLowerInvariant()} on {store}";
