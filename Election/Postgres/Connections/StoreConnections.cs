@@ -141,7 +141,7 @@ internal sealed class StoreConnections : IDisposable
     /// <summary>Npgsql sets the TCP options on any socket, and a Unix socket refuses them.</summary>
     private static bool IsUnixSocket(string? host) => Path.IsPathRooted(host) || host is ['@', ..];
 
-    /// <summary>The settings are reused, because parsing them costs the client more than a statement does.</summary>
+    /// <summary>The settings are reused, so that not every statement parses the connection string.</summary>
     private NpgsqlConnectionStringBuilder GetPoolSettings(string host)
     {
         if (_poolSettings is { } known && known.Host == host)

@@ -33,7 +33,7 @@ internal static class IdleWorkerCommand
 
         var host = builder.Build();
         host.Start();
-        using var bareLock = arguments is [Names.BareLock] ? TakeLock() : null;
+        using var bareLock = arguments is [Names.BareLock] ? AcquireLock() : null;
         if (arguments is [Names.Hangfire])
             ScheduleOnHangfire(host);
 
@@ -50,7 +50,7 @@ internal static class IdleWorkerCommand
     /// <summary>The hourly job. It is public because Hangfire invokes only public methods.</summary>
     public static Task RunJobAsync() => Task.CompletedTask;
 
-    private static NpgsqlConnection TakeLock()
+    private static NpgsqlConnection AcquireLock()
     {
         var session = new NpgsqlConnection(NodeProtocol.Connection);
         session.Open();

@@ -44,7 +44,10 @@ internal sealed class IdleWorkers : IPart
 
         // Each start has a new election, because the killed process leaves its lease behind.
         static Worker LeaderOn(string store, string connection) =>
-            new(IdleWorkersTable.TitleOf(store, Role.Leader), () => [store, $"start-{Guid.NewGuid():N}"], connection);
+            new(IdleWorkersTable.TitleOf(store, Role.Leader), () => [store, $"start-{Guid.NewGuid():N}"], connection)
+            {
+                MustLead = true,
+            };
     }
 
     /// <summary>Starts one process at a time, because a busy second core inflates the CPU time of the first.</summary>
@@ -58,6 +61,8 @@ internal sealed class IdleWorkers : IPart
                 await using var process = new IdleWorkerProcess(worker.CreateArguments(), worker.Connection);
                 await Task.Delay(StartTime, run.Stop);
                 times[worker].Add(process.ReadCpuSeconds() * 1000);
+                if (worker.MustLead && await process.ReadRoleAsync() != Role.Leader)
+                    throw new InvalidOperationException($"The {worker.Title} did not lead after its start");
             }
         }
 
@@ -109,10 +114,14 @@ internal sealed class IdleWorkers : IPart
         run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.Cpu), "%", costs.CpuPercents));
         run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.WakeUps), string.Empty, costs.WakeUps));
         run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.WorkingSet), "MB", costs.WorkingSets));
-        run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.Private), "MB", costs.PrivateMemory));
+        run.Add(
+            new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.PrivateMemory), "MB", costs.PrivateMemory));
     }
 
-    private sealed record Worker(string Title, Func<string[]> CreateArguments, string Connection);
+    private sealed record Worker(string Title, Func<string[]> CreateArguments, string Connection)
+    {
+        public bool MustLead { get; init; }
+    }
 
     private sealed record Costs(
         List<double> CpuPercents, List<double> WakeUps, List<double> WorkingSets, List<double> PrivateMemory);

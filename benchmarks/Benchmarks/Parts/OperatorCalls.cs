@@ -8,7 +8,7 @@ internal sealed class OperatorCalls : IPart
 {
     private const int RoundCount = 3;
 
-    /// <summary>Lets the nodes acquire their partitions and become idle, which can take over half a minute.</summary>
+    /// <summary>Lets the nodes acquire their partitions and become idle.</summary>
     private static readonly TimeSpan s_settlingTime = TimeSpan.FromSeconds(75);
 
     public string Name => "operator-calls";

@@ -10,12 +10,12 @@ internal sealed class IdleWorkersTable(Findings findings)
     public const string WithHangfire = "Hangfire on PostgreSQL";
     public const string WithBareLock = "a bare advisory lock";
     public const string StartCpu = "CPU time to start";
-    public const string Private = "private memory";
+    public const string PrivateMemory = "private memory";
     public const string Cpu = "CPU time";
     public const string WakeUps = "wake-ups per second";
     public const string WorkingSet = "working set";
 
-    private static readonly string[] s_measurements = [Cpu, WakeUps, WorkingSet, Private, StartCpu];
+    private static readonly string[] s_measurements = [Cpu, WakeUps, WorkingSet, PrivateMemory, StartCpu];
 
     private static readonly string[] s_workers =
     [
@@ -60,8 +60,5 @@ internal sealed class IdleWorkersTable(Findings findings)
     public static string FigureName(string worker, string measurement) => Names.Of("Idle worker", worker, measurement);
 
     private string[] FormatRow(string worker) =>
-    [
-        worker,
-        .. s_measurements.Select(m => findings.Find(FigureName(worker, m)) is { } row ? FiguresTable.Cell(row) : "–"),
-    ];
+        [worker, .. s_measurements.Select(m => FiguresTable.Cell(findings.Find(FigureName(worker, m))))];
 }
