@@ -10,7 +10,7 @@ namespace AspireElection.Tests.Upgrades;
 /// <summary>Builds an application against the previous release once, and stores it in the user's cache.</summary>
 internal static class PreviousRelease
 {
-    private const string Commit = "f21f3b22";
+    private const string Commit = "af101161";
     private const string NodeProject = "tests/Apps/UpgradeNode";
 
     /// <summary>Omits everything that does not affect how the application behaves.</summary>
