@@ -66,13 +66,22 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
     /// <summary>A copy of the application's connection settings, without the password.</summary>
     public NpgsqlConnectionStringBuilder CreateSettings() => new(Source.ConnectionString) { Password = null };
 
+    public Task<NpgsqlConnection> OpenAsync(
+        NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken) =>
+        OpenAsync(settings, afterInitializer: null, cancellationToken);
+
+    /// <param name="settings">The connection's settings.</param>
+    /// <param name="afterInitializer">Follows the data source's initializer on each new physical connection.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<NpgsqlConnection> OpenAsync(
-        NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
+        NpgsqlConnectionStringBuilder settings,
+        Func<NpgsqlConnection, Task>? afterInitializer,
+        CancellationToken cancellationToken)
     {
         if (DoubtfulAddress.CannotResolve(settings.Host ?? ""))
             throw new SocketException((int)SocketError.HostNotFound);
 
-        var connection = await CreateAsync(settings.ConnectionString, cancellationToken);
+        var connection = await CreateAsync(settings.ConnectionString, afterInitializer, cancellationToken);
         try
         {
             await connection.OpenAsync(cancellationToken);
@@ -109,7 +118,8 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
 
     private static FieldInfo? PropertyField(string name) => Field($"<{name}>k__BackingField");
 
-    private async Task<NpgsqlConnection> CreateAsync(string connectionString, CancellationToken cancellationToken)
+    private async Task<NpgsqlConnection> CreateAsync(
+        string connectionString, Func<NpgsqlConnection, Task>? afterInitializer, CancellationToken cancellationToken)
     {
         if (Refusal is { } refusal)
             throw new UnsuitableServerException(refusal);
@@ -120,7 +130,7 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
             return await template.CloneWithAsync(connectionString, cancellationToken);
         }
 
-        var copy = GetOrCreateCopy(connectionString);
+        var copy = GetOrCreateCopy(connectionString, afterInitializer);
         // A periodic password provider or the application may have changed the password since the last connection.
         if (PasswordProviders[0]!.GetValue(Source) is null &&
             await (ValueTask<string?>)GetPassword!.Invoke(Source, [true, cancellationToken])! is { } password)
@@ -131,7 +141,7 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
         return copy.CreateConnection();
     }
 
-    private NpgsqlDataSource GetOrCreateCopy(string connectionString)
+    private NpgsqlDataSource GetOrCreateCopy(string connectionString, Func<NpgsqlConnection, Task>? afterInitializer)
     {
         lock (_copies)
         {
@@ -145,7 +155,21 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
             // The copy keeps its TLS callback only if the application's data source has none.
             foreach (var field in runsInitializer ? Security.Concat(Initializers) : Security)
                 field!.SetValue(copy, field.GetValue(Source) ?? field.GetValue(copy));
+            if (afterInitializer is not null && HasInitializer)
+                AppendToInitializer(copy, afterInitializer);
+
             return _copies[connectionString] = copy;
         }
+    }
+
+    private static void AppendToInitializer(NpgsqlDataSource copy, Func<NpgsqlConnection, Task> next)
+    {
+        var field = Initializers[1]!;
+        var initialize = (Func<NpgsqlConnection, Task>)field.GetValue(copy)!;
+        field.SetValue(copy, async (NpgsqlConnection connection) =>
+        {
+            await initialize(connection);
+            await next(connection);
+        });
     }
 }

@@ -97,6 +97,23 @@ internal sealed class PooledStatements(
     public Task RunAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken) =>
         QueryAsync(statements, _ => true, cancellationToken);
 
+    /// <summary>Refuses tables that are split over two schemas, which only a connection initializer can find.</summary>
+    /// <remarks>Any other error may be a passing one, such as a failover, and does not fail a start.</remarks>
+    public async Task CheckTablesAsync(CancellationToken cancellationToken)
+    {
+        if (!connections.HasInitializer || connections.Schema is not null)
+            return;
+
+        try
+        {
+            await connections.UsePooledAsync(Task.FromResult, cancellationToken);
+        }
+        catch (SplitTablesException split)
+        {
+            throw errors.Unavailable(split);
+        }
+    }
+
     public void Dispose() => _slots.Dispose();
 
     private async Task<T> UseUnlessBrokenAsync<T>(

@@ -117,8 +117,8 @@ internal sealed class StoreConnections : IDisposable
 
         async Task<T> RunAsync()
         {
-            await using var connection =
-                await _locator.Logins.RunAsync(() => _copies.OpenAsync(settings, cancellationToken), Pool);
+            await using var connection = await _locator.Logins.RunAsync(
+                () => _copies.OpenAsync(settings, LocateTablesAsync, cancellationToken), Pool);
             try
             {
                 var result = await statements(connection);
@@ -141,6 +141,9 @@ internal sealed class StoreConnections : IDisposable
     /// <summary>Npgsql sets the TCP options on any socket, and a Unix socket refuses them.</summary>
     private static bool IsUnixSocket(string? host) => Path.IsPathRooted(host) || host is ['@', ..];
 
+    private Task LocateTablesAsync(NpgsqlConnection connection) =>
+        TableLocation.ReviseInitializerAsync(connection, Schema, CancellationToken.None);
+
     /// <summary>The settings are reused, so that not every statement parses the connection string.</summary>
     private NpgsqlConnectionStringBuilder GetPoolSettings(string host)
     {
@@ -154,10 +157,8 @@ internal sealed class StoreConnections : IDisposable
     {
         var settings = _locator.SettingsFor(host);
         settings.Pooling = true;
-        // The statements leave no state in their session, so they need no reset. But a reset also undoes an
-        // initializer's search path, and the existing ledger is then in the login's schema unless one is configured.
-        if (!HasInitializer || Schema is not null)
-            settings.NoResetOnClose = true;
+        // The statements leave no state in their session, and a reset would undo the initializer.
+        settings.NoResetOnClose = true;
         settings.MinPoolSize = 0;
         settings.MaxPoolSize = MaxPooledConnections;
         // The application may allow its own statements any time, for which a dead connection would hold up the ledger.

@@ -81,7 +81,7 @@ internal sealed record StoreCapabilities
     /// <summary>Null if only a campaign finds out whether the server is unsuitable.</summary>
     public StartCheck? StartCheck { get; init; }
 
-    /// <summary>Returns whether the client is connected. Null without a <see cref="StartCheck"/>.</summary>
+    /// <summary>Returns whether the client is connected. Null unless every <see cref="StartCheck"/> connects.</summary>
     public Func<bool>? IsConnected { get; init; }
 
     /// <summary>Whether the store obeys <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
