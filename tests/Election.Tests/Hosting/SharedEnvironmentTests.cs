@@ -13,8 +13,9 @@ public sealed class SharedEnvironmentTests
 {
     private const string Production = "Production";
     private const string Staging = "Staging";
+    private const string Prod = "Prod";
 
-    /// <summary>Simulates a node of a release that reports no name.</summary>
+    /// <summary>Simulates a node that has no name to report.</summary>
     private const string Unnamed = "";
 
     private readonly List<string> _runs = [];
@@ -27,6 +28,9 @@ public sealed class SharedEnvironmentTests
     [InlineData(Staging, Production, true)]
     [InlineData(Staging, Production, false)]
     [InlineData("production", "Development", true)]
+    [InlineData(Staging, Prod, true)]
+    [InlineData(Staging, Prod, false)]
+    [InlineData(Prod, Staging, true)]
     public void The_second_environment_fails_its_start_without_migrating(string first, string second, bool isRedis) =>
         Deployment.Run(async deployment =>
         {
@@ -57,6 +61,8 @@ public sealed class SharedEnvironmentTests
     [Theory]
     [InlineData(Production, Staging)]
     [InlineData(Staging, Production)]
+    [InlineData(Staging, Prod)]
+    [InlineData(Prod, Staging)]
     public void A_node_that_has_started_during_an_outage_yields_afterwards(string first, string second) =>
         Deployment.Run(async deployment =>
         {
@@ -73,22 +79,59 @@ public sealed class SharedEnvironmentTests
             Assert.Equal(second, await late.Host.Services.GetRequiredService<WarmCache<string>>().RefreshAsync());
         });
 
+    [Theory]
+    [InlineData(Production, Staging)]
+    [InlineData(Prod, Staging)]
+    [InlineData(Staging, Prod)]
+    public void A_leader_yields_when_the_environment_with_the_older_term_returns(string first, string second) =>
+        Deployment.Run(async deployment =>
+        {
+            await deployment.StopAsync(await StartAsync(deployment, first));
+            var later = await StartAsync(deployment, second);
+            await later.Host.Services.GetRequiredService<WarmCache<string>>().RefreshAsync();
+
+            var owner = await AssertStartsImmediatelyAsync(deployment, first);
+            Assert.Equal(first, await ReadAsync(owner));
+            await deployment.DelayAsync(30);
+
+            Assert.Single(later.Log, line => line.Contains("belongs to the environment", StringComparison.Ordinal));
+            AssertNames(await Deployment.HealthOfAsync(later), first, second);
+            await AssertLeadsAloneAsync(deployment, owner, first);
+            Assert.Equal((first, second), (await ReadAsync(owner), await ReadAsync(later)));
+        });
+
     [Fact]
-    public void A_leader_of_staging_yields_when_production_returns() => Deployment.Run(async deployment =>
+    public void The_terms_of_an_environment_that_has_stopped_do_not_count() => Deployment.Run(async deployment =>
     {
         await deployment.StopAsync(await StartAsync(deployment, Production));
-        var staging = await StartAsync(deployment, Staging);
-        await staging.Host.Services.GetRequiredService<WarmCache<string>>().RefreshAsync();
+        await deployment.StopAsync(await StartAsync(deployment, "Development"));
+        var owner = await StartAsync(deployment, Staging);
 
-        var production = await AssertStartsImmediatelyAsync(deployment, Production);
-        Assert.Equal(Production, await ReadAsync(production));
-        await deployment.DelayAsync(30);
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(deployment, Prod));
 
-        Assert.Single(staging.Log, line => line.Contains("belongs to the environment", StringComparison.Ordinal));
-        AssertNames(await Deployment.HealthOfAsync(staging), Production, Staging);
-        await AssertLeadsAloneAsync(deployment, production, Production);
-        Assert.Equal((Production, Staging), (await ReadAsync(production), await ReadAsync(staging)));
+        AssertNames(error.Message, Staging, Prod);
+        await AssertLeadsAloneAsync(deployment, owner, Staging);
     });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Of_three_environments_that_start_together_exactly_one_stays(bool otherApplicationLeads) =>
+        Deployment.Run(async deployment =>
+        {
+            if (otherApplicationLeads)
+                await deployment.StartAsync(election => election.RunAs(Staging, "Worker"));
+
+            string[] environments = [Staging, Prod, "Test"];
+            var replicas = await Task.WhenAll(environments.Select(name => deployment.StartAsync(In(name))));
+
+            for (var minute = 0; minute < 5; minute++)
+            {
+                await deployment.DelayAsync(60);
+                var reports = await Task.WhenAll(replicas.Select(Deployment.HealthOfAsync));
+                Assert.Single(reports, report => !report.Contains("belongs to the", StringComparison.Ordinal));
+            }
+        });
 
     [Fact]
     public void A_yielding_node_outlasts_an_update_of_production_and_resumes_when_it_is_gone() =>
@@ -135,7 +178,9 @@ public sealed class SharedEnvironmentTests
     [InlineData(Production, Staging, "Shop", "Observer=true")]
     [InlineData(Production, "Canary", "Shop", "EnvironmentName=Production")]
     [InlineData(Staging, Production, "Worker", "WarmUp=false")]
-    [InlineData(Staging, "Development", "Shop", "WarmUp=false")]
+    [InlineData(Prod, "Canary", "Shop", "EnvironmentName=Prod")]
+    [InlineData(Staging, "staging", "Shop", "WarmUp=false")]
+    [InlineData(Staging, Prod, "Worker", "WarmUp=false")]
     [InlineData(Unnamed, Staging, "Shop", "WarmUp=false")]
     [InlineData(Staging, Unnamed, "Shop", "WarmUp=false")]
     public void Exempt_nodes_share_the_election(string first, string second, string application, string setting) =>
@@ -154,7 +199,7 @@ public sealed class SharedEnvironmentTests
         });
 
     [Fact]
-    public void Production_that_stops_for_its_upgrade_gets_the_election_back() => Deployment.Run(async deployment =>
+    public void A_term_without_a_name_counts_as_one_of_production() => Deployment.Run(async deployment =>
     {
         var old = await StartAsync(deployment, Unnamed);
         await deployment.StartAsync(In(Staging));
@@ -183,24 +228,10 @@ public sealed class SharedEnvironmentTests
             await AssertLeadsAloneAsync(deployment, green, Staging);
         });
 
-    [Fact]
-    public void Production_is_updated_beside_a_canary_that_has_led_first() => Deployment.Run(async deployment =>
-    {
-        var canary = await StartAsync(deployment, "Canary");
-        var old = await StartAsync(deployment, Unnamed);
-
-        var updated = await AssertStartsImmediatelyAsync(deployment, Production);
-        await deployment.DelayAsync(30);
-        await deployment.StopAsync(old);
-        await deployment.DelayAsync(60);
-
-        await AssertLeadsAloneAsync(deployment, updated, Production);
-        AssertNames(await Deployment.HealthOfAsync(canary), Production, "Canary");
-    });
-
     [Theory]
     [InlineData(Staging, Production)]
     [InlineData(Production, Staging)]
+    [InlineData(Staging, Prod)]
     public void An_environment_that_has_stopped_is_no_obstacle(string first, string second) =>
         Deployment.Run(async deployment =>
         {
@@ -213,6 +244,7 @@ public sealed class SharedEnvironmentTests
     [InlineData(Staging, Production, 0)]
     [InlineData(Production, Staging, 0)]
     [InlineData(Staging, Production, 15)]
+    [InlineData(Staging, Prod, 0)]
     public void A_crashed_node_fails_no_start_and_delays_it_only_until_its_heartbeat_is_overdue(
         string first, string second, int secondsSinceCrash) => Deployment.Run(async deployment =>
     {

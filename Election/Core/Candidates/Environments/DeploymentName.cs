@@ -11,7 +11,7 @@ internal sealed record DeploymentName(string Application, string Environment)
     /// <summary>Both names have to fit in a member's address.</summary>
     private const int MaxLength = 200;
 
-    public bool IsProduction => Environment.Equals(Environments.Production, StringComparison.OrdinalIgnoreCase);
+    public bool IsProduction => IsIn(Environments.Production);
 
     /// <summary>Returns null if either name is missing.</summary>
     public static DeploymentName? Create(string? application, string? environment)
@@ -30,10 +30,12 @@ internal sealed record DeploymentName(string Application, string Environment)
 
     public string ToText() => $"{Environment}{Separator}{Application}";
 
+    /// <summary>Ignores case, as the host does.</summary>
+    public bool IsIn(string environment) => Environment.Equals(environment, StringComparison.OrdinalIgnoreCase);
+
     /// <summary>
-    /// Other differences prove nothing. A worker ignores <c>ASPNETCORE_ENVIRONMENT</c>, so two applications of one
+    /// Two applications never conflict. A worker ignores <c>ASPNETCORE_ENVIRONMENT</c>, so two applications of one
     /// environment often disagree on its name.
     /// </summary>
-    public bool ConflictsWith(DeploymentName? other) =>
-        other?.Application == Application && other.IsProduction != IsProduction;
+    public bool ConflictsWith(DeploymentName? other) => other?.Application == Application && !other.IsIn(Environment);
 }

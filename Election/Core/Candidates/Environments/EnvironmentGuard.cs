@@ -6,8 +6,8 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// Keeps Production and another environment of one application from sharing an election. A <em>rival</em> is an active
-/// member whose name conflicts with this node's. Each side decides only whether it has to yield itself.
+/// Keeps two environments of one application from sharing an election. A <em>rival</em> is an active member whose name
+/// conflicts with this node's. Each side decides only whether it has to yield itself.
 /// </summary>
 /// <remarks>The checks run one at a time, and never fail.</remarks>
 internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
@@ -169,13 +169,16 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
             return;
 
         history ??= await ReadHistoryAsync(cancellationToken);
-        var terms = ListNamedTerms(members, history);
+        var terms = ListTerms(members, history);
         var foreignTerms = terms.Where(term => own.ConflictsWith(term.Name)).Select(term => term.Token);
         Volatile.Write(ref _foreignTerm, foreignTerms.Append(_foreignTerm).Max());
-        if (own.IsProduction == BelongsToProduction(members, history, terms))
-            WarnAbout(rivals.Find(IsProvenLive));
+        if (rivals.Exists(HasPrecedence))
+            await YieldIfLiveAsync(rivals.FindAll(HasPrecedence), HasPrecedence, cancellationToken);
         else
-            await YieldIfLiveAsync(rivals, cancellationToken);
+            WarnAbout(rivals.Find(IsProvenLive));
+
+        bool HasPrecedence(Member member) =>
+            IsRival(member) && EnvironmentPrecedence.Precedes(_names.Of(member)!, own, terms);
     }
 
     /// <summary>
@@ -202,32 +205,21 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
     }
 
     /// <summary>Includes the current term, which the history may still lack.</summary>
-    private List<NamedTerm> ListNamedTerms(IReadOnlyList<Member> members, IReadOnlyList<Transition> history)
+    private List<NamedTerm> ListTerms(IReadOnlyList<Member> members, IReadOnlyList<Transition> history)
     {
-        var recorded = history.Select(each => (each.Term, Name: DeploymentName.Parse(each.Deployment)));
-        var current = members.Where(member => member.Role == Role.Leader).Select(m => (m.Term, Name: _names.Of(m)));
-        var named = recorded.Concat(current).Where(term => term.Name is not null);
-        return [.. named.Select(term => new NamedTerm(term.Term, term.Name!))];
+        var recorded = history.Select(each => new NamedTerm(each.Term, DeploymentName.Parse(each.Deployment)));
+        var current = members.Where(member => member.Role == Role.Leader && _names.Of(member) is not null)
+            .Select(leader => new NamedTerm(leader.Term, _names.Of(leader)));
+        return [.. recorded, .. current];
     }
 
-    /// <summary>
-    /// Production yields only on evidence. A term or a member without a name may be that of an earlier release in
-    /// Production.
-    /// </summary>
-    private bool BelongsToProduction(
-        IReadOnlyList<Member> members, IReadOnlyList<Transition> history, List<NamedTerm> terms)
-    {
-        if (terms.Count == 0 || terms.Exists(term => term.Name.IsProduction) || history.Any(t => t.Deployment is null))
-            return true;
-
-        return members.Any(member => IsActive(member) && _names.Of(member) is null);
-    }
-
-    private async Task YieldIfLiveAsync(List<Member> rivals, CancellationToken cancellationToken)
+    private async Task YieldIfLiveAsync(
+        List<Member> rivals, Func<Member, bool> hasPrecedence, CancellationToken cancellationToken)
     {
         try
         {
-            var rival = rivals.Find(IsProvenLive) ?? await AwaitHeartbeatAsync(rivals, cancellationToken);
+            var rival = rivals.Find(IsProvenLive) ??
+                await AwaitHeartbeatAsync(rivals, hasPrecedence, cancellationToken);
             if (rival is null || Context.Node.IsStandby)
                 return;
 
@@ -247,7 +239,8 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
     /// Returns the first rival whose heartbeat advances, or null once that is overdue. Only a node's first decision
     /// waits, because afterwards its own heartbeats show who is alive.
     /// </summary>
-    private async Task<Member?> AwaitHeartbeatAsync(List<Member> rivals, CancellationToken cancellationToken)
+    private async Task<Member?> AwaitHeartbeatAsync(
+        List<Member> rivals, Func<Member, bool> hasPrecedence, CancellationToken cancellationToken)
     {
         rivals.RemoveAll(HasExited);
         if (_hasAwaitedHeartbeat || rivals.Count == 0)
@@ -264,7 +257,7 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
         while (rivals.Count > 0 && Clock.GetTimestamp() < overdueAt)
         {
             await Task.Delay(Context.Times.RetryPeriod / 4, Clock, cancellationToken);
-            rivals = [.. (await ListMembersAsync(cancellationToken)).Where(IsRival)];
+            rivals = [.. (await ListMembersAsync(cancellationToken)).Where(hasPrecedence)];
             if (rivals.Find(IsProvenLive) is { } live)
                 return live;
         }
@@ -332,6 +325,4 @@ internal sealed class EnvironmentGuard(CandidateCore node, DeploymentName own)
         new ValueTask<IReadOnlyList<Transition>>(
                 Transition.ReadAllAsync(Context.Store, Context.Election, cancellationToken))
             .WithTimeout(Context.Times.MembershipTimeout, Clock, cancellationToken);
-
-    private sealed record NamedTerm(long Token, DeploymentName Name);
 }
