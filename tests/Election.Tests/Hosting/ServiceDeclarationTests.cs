@@ -8,9 +8,9 @@ namespace AspireElection.Tests.Hosting;
 public sealed class ServiceDeclarationTests : SimulatedHostTests
 {
     [Theory]
-    [InlineData("class", "'Timer'", "to AddHostedService.")]
-    [InlineData("module", "'Timer' (AspireElection.Tests.Hosting.", "to AddHostedServices.")]
-    [InlineData("untyped factory", "'ServiceDeclarationTests'", "to AddHostedServices.")]
+    [InlineData("class", "'Timer'", "AddHostedService<Timer>(options")]
+    [InlineData("module", "'Timer' (AspireElection.Tests.Hosting.", "AddHostedServices(..., options")]
+    [InlineData("untyped factory", "'ServiceDeclarationTests'", "AddHostedServices(..., options")]
     public void A_service_that_is_not_known_to_be_a_BackgroundService_needs_a_declaration(
         string form, string name, string method) => Run(async () =>
     {

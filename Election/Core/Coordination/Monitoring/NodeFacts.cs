@@ -98,6 +98,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             IsOwn = true,
             Waiting = wait is { } duration ? new(duration, ExplainWait(slot, leadership)) : null,
             Outcomes = service?.Outcomes ?? Outcomes.None,
+            LacksDeclaration = service?.Instance?.LacksDeclaration == true,
         };
     }
 

@@ -100,10 +100,12 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
 
     private void Log(JobStanding standing)
     {
-        foreach (var problem in standing.Problems.Where(problem => IsLogDue(standing.Job, problem.Reason)))
+        // A service logs a missing declaration itself, when it returns.
+        var problems = standing.Problems.Where(problem => problem.Reason != ProblemReason.Undeclared).ToList();
+        foreach (var problem in problems.Where(problem => IsLogDue(standing.Job, problem.Reason)))
             JobLog.Unhealthy(Context.Logger, Context.Election, problem.Text);
 
-        if (standing.Problems.Count > 0)
+        if (problems.Count > 0)
         {
             _unhealthy[standing.Job] = [.. standing.OwnKeysWithProblem];
             return;

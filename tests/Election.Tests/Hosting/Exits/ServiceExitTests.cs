@@ -86,13 +86,12 @@ public sealed class ServiceExitTests : ExitTests
     public void A_lost_lease_ends_the_process_of_a_service_that_has_returned() => RunNodes(async () =>
     {
         var leader = await RunAsync("a", election => AddSubscriber(election, "a", startsOnce: null));
-        AssertLogged(leader, "has no running ExecuteAsync");
 
         await ExpireAsync(leader);
         await DelayAsync(30);
 
         Assert.Equal((true, 1, 1), (HasStopped(leader), Environment.ExitCode, Journal.Count("a started")));
-        AssertLogged(leader, "'Worker' has ended and may have left work behind");
+        AssertLogged(leader, "'Worker' has ended and does not declare StartsOncePerProcess");
     });
 
     [Fact]
@@ -119,7 +118,7 @@ public sealed class ServiceExitTests : ExitTests
         await DelayAsync(3);
 
         Assert.Equal((2, false, 0), (Journal.Count("a started"), IsStopping(leader), Environment.ExitCode));
-        Assert.Equal(shape == "in process", leader.Log.Any(line => line.Contains("no running ExecuteAsync")));
+        Assert.Equal(shape == "in process", leader.Log.Any(line => line.Contains("StartsOncePerProcess")));
 
         void Add(ElectionBuilder election) =>
             AddSubscriber(election, "a", shape == "declared" ? false : null, loops: shape == "loop");
@@ -144,9 +143,9 @@ public sealed class ServiceExitTests : ExitTests
     });
 
     [Theory]
-    [InlineData(null, 2)]
-    [InlineData(true, 1)]
-    public void A_host_that_does_not_stop_gives_up_the_lease_after_5_s(bool? startsOnce, int starts) =>
+    [InlineData(null)]
+    [InlineData(true)]
+    public void A_host_that_does_not_stop_gives_up_the_lease_after_5_s_and_never_leads_again(bool? startsOnce) =>
         RunNodes(async () =>
         {
             var leader = await Build("a", election => AddSubscriber(election, "a", startsOnce)).LeadAsync();
@@ -161,14 +160,16 @@ public sealed class ServiceExitTests : ExitTests
             await DelayAsync(30);
 
             AssertLogged(leader, "the host has not begun to stop");
-            Assert.Equal(starts, Journal.Count("a started"));
+            Assert.Equal(1, Journal.Count("a started"));
         });
 
-    [Fact]
-    public void Setting_standby_in_code_throws_if_it_would_end_the_process() => RunNodes(async () =>
+    [Theory]
+    [InlineData(null)]
+    [InlineData(true)]
+    public void Setting_standby_in_code_throws_if_it_would_end_the_process(bool? startsOnce) => RunNodes(async () =>
     {
-        var leader = await RunAsync("a", election => AddSubscriber(election, "a", startsOnce: true));
-        var follower = await RunAsync("b", election => AddSubscriber(election, "b", startsOnce: true));
+        var leader = await RunAsync("a", election => AddSubscriber(election, "a", startsOnce));
+        var follower = await RunAsync("b", election => AddSubscriber(election, "b", startsOnce));
 
         var error = Assert.Throws<InvalidOperationException>(() => leader.Node.Standby = true);
         follower.Node.Standby = true;
@@ -228,15 +229,9 @@ public sealed class ServiceExitTests : ExitTests
             services => new Worker(stopping =>
             {
                 Journal.Write($"{node} started");
-                if (loops)
-                    return Task.Delay(Timeout.Infinite, stopping);
-
-                _ = WorkForeverAsync();
-                return Task.CompletedTask;
+                return loops ? Task.Delay(Timeout.Infinite, stopping) : Task.CompletedTask;
             }),
             options => options.StartsOncePerProcess = startsOnce);
-
-    private async Task WorkForeverAsync() => await Unblocked.Task;
 
     /// <summary>Imitates a web server that takes longer than a lease duration to finish its requests.</summary>
     private sealed class SlowServer(Func<double, Task> delay) : IHostedService

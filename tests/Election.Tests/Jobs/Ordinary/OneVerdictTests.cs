@@ -168,8 +168,8 @@ public sealed class OneVerdictTests
     public void A_service_that_returns_stays_running_and_only_a_late_return_is_a_warning(int seconds, int warnings) =>
         Deployment.Run(async cluster =>
         {
-            var replica = await cluster.StartAsync(election =>
-                election.AddHostedService(_ => new QueueReader(token => cluster.DelayAsync(seconds, token))));
+            var replica = await cluster.StartAsync(election => election.AddHostedService(
+                _ => new QueueReader(token => cluster.DelayAsync(seconds, token)), Declarations.EndsItsWork));
             var startedAt = cluster.Now;
 
             await cluster.DelayAsync(90);
@@ -210,6 +210,7 @@ public sealed class OneVerdictTests
                 .AddLeaderJob("backfill", JobSchedule.Once("v1"), (_, token) => cluster.DelayAsync(999, token)),
             "missing" => election.AddHostedService(_ => new QueueReader(_ => released)),
             "unowned" => election.AddPartitionedJob(Name, Daily, 4, (_, _) => success, o => o.MaxPerNode = 2),
+            "undeclared" => election.AddHostedService(_ => new QueueReader(_ => success)),
             // A single failure is no problem until the job is overdue.
             _ => election.AddLeaderJob(Name, Daily, (_, _) => failure, slowRetry),
         };

@@ -35,7 +35,7 @@ public sealed class StalledWorkTests
             await cluster.AssertHealthyAsync();
 
             static void Add(ElectionBuilder election) => election
-                .AddHostedService(_ => new QueueReader(_ => Task.CompletedTask))
+                .AddHostedService(_ => new QueueReader(token => Task.Delay(Timeout.Infinite, token)))
                 .AddJob("report", JobSchedule.Every(TimeSpan.FromMinutes(1)), () => { });
         });
 
@@ -69,7 +69,7 @@ public sealed class StalledWorkTests
     public void A_service_that_a_Once_job_holds_back_is_reported_after_a_minute() => Deployment.Run(async cluster =>
     {
         var replica = await cluster.StartAsync(election => election
-            .AddHostedService(_ => new QueueReader(_ => Task.CompletedTask))
+            .AddHostedService(_ => new QueueReader(token => Task.Delay(Timeout.Infinite, token)))
             .AddLeaderJob("backfill", JobSchedule.Once("v1"), (_, token) => cluster.DelayAsync(100, token)));
 
         await cluster.DelayAsync(55);

@@ -20,9 +20,6 @@ internal sealed class ServiceDefinition(
     /// <summary>Whether the service can start only once in a process, or null if that is not declared.</summary>
     public bool? StartsOncePerProcess { get; init; } = false;
 
-    /// <summary>Whether an object that the service has received was created for no other consumer.</summary>
-    public Func<object, bool> IsUnshared { get; init; } = static _ => false;
-
-    /// <summary>Connects the shared clients that would be mistaken for leftovers. Never fails.</summary>
-    public Func<Task> ConnectClientsAsync { get; init; } = static () => Task.CompletedTask;
+    /// <summary>Shows the calls that set <see cref="StartsOncePerProcess"/>, and when each is right.</summary>
+    public string DeclarationAdvice { get; init; } = "";
 }

@@ -40,8 +40,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _start = new();
     private readonly List<Exception> _errors = [];
-    private readonly Leftovers? _leftovers =
-        definition.StartsOncePerProcess is null ? new(definition.IsUnshared) : null;
     private IHostedService? _service;
     private Task? _earlierWork;
     private bool _isShared;
@@ -51,7 +49,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// <summary>Whether the start waits for the instance of an earlier term, which may never end.</summary>
     public bool MayStall { get; init; }
 
-    /// <summary>Called when <see cref="ReturnedAt"/> or <see cref="MayLeaveWorkBehind"/> has been set.</summary>
+    /// <summary>Called when <see cref="ReturnedAt"/> or <see cref="LacksDeclaration"/> has been set.</summary>
     public Action? OnChanged { get; init; }
 
     /// <summary>Whether a start phase of the application's service was called.</summary>
@@ -64,7 +62,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// Whether the instance has started, and neither a running <c>ExecuteAsync</c> nor a declaration shows when its
     /// work ends.
     /// </summary>
-    public bool MayLeaveWorkBehind { get; private set; }
+    public bool LacksDeclaration { get; private set; }
 
     public bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
 
@@ -97,7 +95,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
         await using var scope = definition.Scopes?.CreateAsyncScope();
-        using var whenStopped = new Undo(DropServiceReference);
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
         SetThrough(_completed, ServicePhase.Started);
         if (_errors.Count == 0)
@@ -123,9 +120,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
             ExceptionDispatchInfo.Throw(errors is [var only] ? only : new AggregateException(errors));
     }
 
-    /// <summary>After <see cref="RunAsync"/>, describes what the service has left behind, or returns null.</summary>
-    public Task<string?> FindLeftoverAsync() => _leftovers!.FindAsync(term.Election.Clock);
-
     private static TaskCompletionSource[] PerPhase(TaskCreationOptions options) =>
         [.. Enum.GetValues<ServicePhase>().Select(_ => new TaskCompletionSource(options))];
 
@@ -133,15 +127,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     {
         foreach (var phase in phases.AsSpan(..((int)last + 1)))
             phase.TrySetResult();
-    }
-
-    /// <summary>Leaves only weak references, so that whatever else references the service can be detected.</summary>
-    private void DropServiceReference()
-    {
-        if (MayLeaveWorkBehind && !_isShared)
-            _leftovers!.WatchService(_service!);
-
-        _service = null;
     }
 
     private void RequestStop()
@@ -157,10 +142,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         var token = _start.Token;
         await CallAsync(ServicePhase.Create, () =>
         {
-            // The service does not wait for a server that it may not need, and a client queues it behind this call.
-            if (_leftovers is not null && !term.Election.Lifetime.IsStoreInProcess)
-                _ = Leftovers.Exempt(definition.ConnectClientsAsync);
-
             PartitionScope.Enter(scope, term.Partition);
             (_service, _isShared) = definition.Create(
                 new(term.Leadership, term.Context.Ledger) { Services = scope, Partition = term.Partition });
@@ -182,7 +163,6 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
                 if (IsStopping || token.IsCancellationRequested)
                     throw new OperationCanceledException(token);
                 WasCalled |= phase != ServicePhase.Create;
-                _leftovers?.WatchContext();
                 term.Leadership.PoolUsage.Track();
                 await call();
             }));
@@ -220,10 +200,13 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
 
     private void OnEndUnobservable()
     {
-        MayLeaveWorkBehind = _leftovers is not null;
+        LacksDeclaration = definition.StartsOncePerProcess is null;
         OnChanged?.Invoke();
-        if (MayLeaveWorkBehind)
-            ServiceLog.ReturnedUndeclared(term.Logger, term.Context.Main.Election, definition.Name);
+        if (!LacksDeclaration)
+            return;
+
+        var election = term.Context.Main.Election;
+        ServiceLog.ReturnedUndeclared(term.Logger, election, definition.Name, definition.DeclarationAdvice);
     }
 
     /// <summary>Waits until the service is to stop, or needs a restart.</summary>

@@ -71,8 +71,8 @@ internal sealed class SupervisedService : ActiveWork
 
     public ServiceInstance? Instance { get; private set; }
 
-    /// <summary>Whether the process would certainly end if the current instance were stopped now.</summary>
-    public bool EndsProcess => Instance is not null && Definition.StartsOncePerProcess == true;
+    /// <summary>Whether the process would end if the current instance were stopped now.</summary>
+    public bool EndsProcess => Instance is { } instance && NeedsExit(instance);
 
     /// <inheritdoc cref="ServicePlan.ChangesAt"/>
     public DueTime? ChangesAt => _plan.ChangesAt;
@@ -151,7 +151,7 @@ internal sealed class SupervisedService : ActiveWork
             finally
             {
                 // The exit begins before the call ends, which would let a handover release the lease.
-                await ExitIfNeededAsync(instance);
+                ExitIfNeeded(instance);
             }
         });
         Report(false, result.Outcome == RunOutcome.Stopped ? null : result.Text ?? Error);
@@ -165,26 +165,23 @@ internal sealed class SupervisedService : ActiveWork
         Instance?.ReturnedAt is { } returnedAt && latest is not null &&
         latest.ListBetween(_plan.Control.Pause).Any(missed => missed.IsPaused && missed.At >= returnedAt);
 
-    /// <summary>A store inside the process is for tests and development, which an exit would only disrupt.</summary>
-    private bool NeedsCheck(ServiceInstance? instance) =>
-        instance is { MayLeaveWorkBehind: true } && !Term.Election.Lifetime.IsStoreInProcess;
+    /// <summary>
+    /// A missing declaration counts as true, except on a store inside the process. That is for tests and development,
+    /// which an exit would only disrupt.
+    /// </summary>
+    private bool NeedsExit(ServiceInstance instance) =>
+        Definition.StartsOncePerProcess ?? (instance.LacksDeclaration && !Term.Election.Lifetime.IsStoreInProcess);
 
-    private async Task ExitIfNeededAsync(ServiceInstance instance)
+    private void ExitIfNeeded(ServiceInstance instance)
     {
-        if (instance.WasCalled && Definition.StartsOncePerProcess == true)
-            Exit("can start only once per process", retires: true);
-
-        if (!NeedsCheck(instance) || await instance.FindLeftoverAsync() is not { } leftover)
+        if (!instance.WasCalled || !NeedsExit(instance))
             return;
 
-        if (Term.Election.Host.IsStopRequested)
-            ServiceLog.LeftoverDelaysHandover(Term.Logger, Term.Election.Election, Name, leftover);
-
-        Exit($"may have left work behind ({leftover} still exists)", retires: false);
+        var cause =
+            instance.LacksDeclaration ? "does not declare StartsOncePerProcess" : "can start only once per process";
+        Term.Election.Lifetime.Exit(
+            $"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause), retires: true);
     }
-
-    private void Exit(string cause, bool retires) => Term.Election.Lifetime.Exit(
-        $"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause), retires);
 
     /// <summary>
     /// Turns the exit into a failure if the service calls <c>StopApplication</c> because the election has stopped it.
@@ -245,8 +242,7 @@ internal sealed class SupervisedService : ActiveWork
     {
         // A partition records only its failures.
         var returnedAt = Term.Partition is null ? Instance?.ReturnedAt : null;
-        var mayEndProcess = EndsProcess || NeedsCheck(Instance);
-        _journal.Update(_plan.Save() with { ReturnedAt = returnedAt, EndsProcess = mayEndProcess });
+        _journal.Update(_plan.Save() with { ReturnedAt = returnedAt, EndsProcess = EndsProcess });
         if (_journal.SaveAsync(now.ToTimestamp(_plan.RestartAt, Term.Clock)) is { IsCompleted: false } saving)
             _saving = _saving.IsCompleted ? saving : Task.WhenAll(_saving, saving);
     }

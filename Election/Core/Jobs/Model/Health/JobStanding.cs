@@ -53,4 +53,7 @@ internal enum ProblemReason
     Blocked,
     Missing,
     Unowned,
+
+    /// <summary>A service has returned, and does not declare whether only an exit ends its work.</summary>
+    Undeclared,
 }

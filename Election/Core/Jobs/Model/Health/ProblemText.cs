@@ -98,6 +98,11 @@ internal static class ProblemText
         return new(reason, $"{name}: {string.Join(' ', placement.PlanProblems)}", IsInStore: true);
     }
 
+    public static WorkProblem Undeclared(WorkFacts work) => new(
+        ProblemReason.Undeclared,
+        $"{Subject(work)} has returned, so a deployed process exits whenever it is stopped. Set its option " +
+        "StartsOncePerProcess to false if it leaves nothing running, and otherwise to true.");
+
     private static string Subject(WorkFacts work) =>
         work.Kind == WorkKind.Service ? $"The service '{work.Name}'" : $"The job '{work.Name}'";
 

@@ -50,6 +50,9 @@ internal sealed record LeaseFacts
 
     public Outcomes Outcomes { get; init; } = Outcomes.None;
 
+    /// <summary>Whether a service has returned, and does not declare whether only an exit ends its work.</summary>
+    public bool LacksDeclaration { get; init; }
+
     /// <inheritdoc cref="RecordWriter.Error"/>
     public string? WriteError { get; init; }
 

@@ -35,6 +35,7 @@ internal static class WorkHealth
             unrecorded.Count > 0 ? ProblemText.Unrecorded(work, unrecorded) : null,
             late.Count > 0 ? ProblemText.Overdue(work, late, overdue, namesError: failed.Count == 0) : null,
             work.Placement is { } placement ? ProblemText.Unplaced(work, placement) : null,
+            expected.Any(lease => lease.LacksDeclaration) ? ProblemText.Undeclared(work) : null,
         ];
         var isJob = work.Kind is WorkKind.ScheduledJob or WorkKind.ManualJob;
         return new(work.Name, [.. problems.OfType<WorkProblem>()])

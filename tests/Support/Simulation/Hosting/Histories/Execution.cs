@@ -1,7 +1,6 @@
 namespace AspireElection.Tests.Hosting.Histories;
 
 /// <summary>One run of a job or a migration step, or the work of one instance of a service.</summary>
-/// <remarks>It does not reference the service, which the library may need to see collected.</remarks>
 internal sealed class Execution(HostProcess process, string name, WorkKind kind) : IDisposable
 {
     private long? _endedAt;

@@ -90,10 +90,10 @@ internal enum ServiceKind
     /// <summary>A loop in <see cref="ElectionOptions.WhileLeading"/>.</summary>
     Function,
 
-    /// <summary>A <c>BackgroundService</c> that returns, and leaves nothing behind.</summary>
+    /// <summary>A <c>BackgroundService</c> that returns, and declares that it leaves nothing behind.</summary>
     Finished,
 
-    /// <summary>A <c>BackgroundService</c> that returns, and leaves a timer behind.</summary>
+    /// <summary>A <c>BackgroundService</c> that returns, leaves a timer behind, and declares nothing.</summary>
     Subscriber,
 
     /// <summary>A service that ends its timer in <c>StopAsync</c>, and declares that.</summary>

@@ -59,7 +59,10 @@ internal sealed class ApplicationWork(HostProcess process, ApplicationPlan plan)
                     leadership => LoopService.WorkAsync(process, service, leadership.Resigning)));
                 break;
             case ServiceKind.Finished:
-                election.AddHostedService(_ => new FinishedService(process, service), service.Name);
+                election.AddHostedService(
+                    _ => new FinishedService(process, service),
+                    options => options.StartsOncePerProcess = false,
+                    service.Name);
                 break;
             case ServiceKind.Subscriber:
                 election.AddHostedService(_ => new SubscriberService(process, service), service.Name);

@@ -41,8 +41,6 @@ internal sealed class SubscriberService(HostProcess process, ServicePlan plan) :
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         _ = process.Begin(plan.Name, WorkKind.LeftBehind, stoppingToken);
-        // As a real handler would, the timer keeps its service reachable.
-        _ = process.Clock.CreateTimer(GC.KeepAlive, this, TimeSpan.FromDays(1), Timeout.InfiniteTimeSpan);
         return Task.CompletedTask;
     }
 }
