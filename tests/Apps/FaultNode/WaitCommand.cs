@@ -10,6 +10,7 @@ internal static class WaitCommand
     public const string CommandName = "wait";
 
     public const string Run = "run";
+    public const string RunAndCatch = "run-and-catch";
     public const string BeforeStart = "before-start";
     public const string AfterStart = "after-start";
     public const string CatchAndRun = "catch-and-run";
@@ -36,12 +37,16 @@ internal static class WaitCommand
             if (startsFirst)
                 await host.StartAsync();
 
-            if (main != Run)
+            if (main is not (Run or RunAndCatch))
                 await WaitAsync(host, catches: main is CatchAndRun or CatchAndReturn or CatchAndShutDown);
 
             if (main != CatchAndReturn)
                 await (startsFirst ? host.WaitForShutdownAsync() : host.RunAsync());
 
+            return Environment.ExitCode;
+        }
+        catch (OperationCanceledException) when (main == RunAndCatch)
+        {
             return Environment.ExitCode;
         }
         finally

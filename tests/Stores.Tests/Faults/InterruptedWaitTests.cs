@@ -8,8 +8,9 @@ namespace AspireElection.Tests.Faults;
 public sealed class InterruptedWaitTests
 {
     [Theory]
-    [InlineData(WaitCommand.Run, Signal.Terminate, 0, false)]
-    [InlineData(WaitCommand.Run, Signal.Interrupt, 0, false)]
+    [InlineData(WaitCommand.Run, Signal.Terminate, 143, false)]
+    [InlineData(WaitCommand.Run, Signal.Interrupt, 130, false)]
+    [InlineData(WaitCommand.RunAndCatch, Signal.Terminate, 143, false)]
     [InlineData(WaitCommand.BeforeStart, Signal.Terminate, 143, false)]
     [InlineData(WaitCommand.BeforeStart, Signal.Interrupt, 130, false)]
     [InlineData(WaitCommand.AfterStart, Signal.Terminate, 143, true)]
@@ -38,6 +39,6 @@ public sealed class InterruptedWaitTests
         Assert.Empty(process.Errors);
 
         bool IsWaiting() => process.Output.Contains(WaitCommand.Migrating) &&
-            (main == WaitCommand.Run || process.Output.Contains(WaitCommand.Waiting));
+            (main is WaitCommand.Run or WaitCommand.RunAndCatch || process.Output.Contains(WaitCommand.Waiting));
     }
 }

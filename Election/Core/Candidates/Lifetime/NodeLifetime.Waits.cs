@@ -4,7 +4,8 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 // A request to stop ends every wait of the application with an exception, so that its finally blocks run. If nothing
-// catches that exception, the process exits in order instead of crashing.
+// catches that exception, the process exits in order instead of crashing. It has not done its work, so its exit code
+// stops the script that runs it.
 internal sealed partial class NodeLifetime
 {
     private int _earlyWaits;
@@ -14,9 +15,7 @@ internal sealed partial class NodeLifetime
     /// <summary>Runs an application's explicit wait, and cancels it when the node or its host is to stop.</summary>
     public async Task WaitAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
-        using var terminate = HandleSignal(PosixSignal.SIGTERM, exitCode: 143);
-        using var interrupt = HandleSignal(PosixSignal.SIGINT, exitCode: 130);
-        using var quit = HandleSignal(PosixSignal.SIGQUIT, exitCode: 131);
+        using var signals = HandleSignals();
         using var early = BeginEarlyWait();
         using var nodeStops = Context.Threads.Isolate(candidate.Stopping);
         using var hostStops = new CancellationTokenSource(Timeout.InfiniteTimeSpan, Context.Clock);
@@ -38,7 +37,7 @@ internal sealed partial class NodeLifetime
 
             // A caller can recognize the cancellation of a token that it has passed.
             var cause = cancellationToken.IsCancellationRequested ? cancellationToken : Host.ApplicationStopping;
-            throw Interrupt(isHostStart: false, cause);
+            throw Interrupt(cause);
         }
     }
 
@@ -55,10 +54,29 @@ internal sealed partial class NodeLifetime
     }
 
     /// <summary>Returns the exception with which a wait ends because the application is stopping.</summary>
-    public OperationCanceledException Interrupt(bool isHostStart, CancellationToken cancellationToken)
+    public OperationCanceledException Interrupt(CancellationToken cancellationToken)
     {
+        // After the start, catching the exception is a part of a regular shutdown, as in a hosted service.
+        if (Host.IsPending)
+            SetInterruptedCode();
+
         Context.Runtime.Process.HandleCrash(OnCrashAsync);
-        return new InterruptedException(isHostStart, cancellationToken);
+        return new InterruptedException(cancellationToken);
+    }
+
+    /// <summary>Lets a signal end a wait and choose the exit code, until the result is disposed.</summary>
+    public IDisposable? HandleSignals()
+    {
+        if (!Host.Exists)
+            return null;
+
+        IDisposable[] handlers =
+        [
+            HandleSignal(PosixSignal.SIGTERM, exitCode: 143),
+            HandleSignal(PosixSignal.SIGINT, exitCode: 130),
+            HandleSignal(PosixSignal.SIGQUIT, exitCode: 131),
+        ];
+        return new Undo(() => Array.ForEach(handlers, handler => handler.Dispose()));
     }
 
     /// <summary>A job may stop its host as its last action, and a wait for it must still see its success.</summary>
@@ -87,8 +105,8 @@ internal sealed partial class NodeLifetime
         bool MayBecomeOverdue() => State.Phase == NodePhase.AheadOfHost && Volatile.Read(ref _earlyWaits) == number;
     }
 
-    private IDisposable? HandleSignal(PosixSignal signal, int exitCode) =>
-        Host.Exists ? Context.Runtime.Process.HandleSignal(signal, context => OnSignalAsync(context, exitCode)) : null;
+    private IDisposable HandleSignal(PosixSignal signal, int exitCode) =>
+        Context.Runtime.Process.HandleSignal(signal, context => OnSignalAsync(context, exitCode));
 
     private Task OnSignalAsync(PosixSignalContext signal, int exitCode)
     {
@@ -98,7 +116,7 @@ internal sealed partial class NodeLifetime
 
         signal.Cancel = true;
         // The application may catch the interruption, and return.
-        Context.Runtime.Process.ExitCode = exitCode;
+        SetInterruptedCode();
         Context.Runtime.Process.HandleCrash(OnCrashAsync);
         Host.StopApplication();
         // If its console is closed, Windows ends the process when the handler returns.
@@ -108,29 +126,30 @@ internal sealed partial class NodeLifetime
     private async Task OnCrashAsync(Exception exception)
     {
         var cause = exception.GetBaseException();
-        var signalExitCode = Volatile.Read(ref _signalExitCode);
         // An application that catches the interruption and continues gets another cancellation from its host's start.
-        var followsSignal = signalExitCode != 0 && cause is OperationCanceledException;
+        var followsSignal = Volatile.Read(ref _signalExitCode) != 0 && cause is OperationCanceledException;
         if (cause is not InterruptedException && !followsSignal)
             return;
 
         if (!Host.Disposed.IsCompleted)
             await Task.WhenAny(Host.ShutDownAsync!());
 
-        // A program whose explicit wait was interrupted has not done its work, so the script that runs it must stop.
-        if (followsSignal)
-            Context.Runtime.Process.ExitCode = signalExitCode;
-        else if (cause is InterruptedException { IsHostStart: false })
-            SetFailureCode();
-
+        SetInterruptedCode();
         Context.Runtime.Process.Exit();
     }
 
-    private sealed class InterruptedException(bool isHostStart, CancellationToken cancellationToken)
+    private void SetInterruptedCode()
+    {
+        var signalExitCode = Volatile.Read(ref _signalExitCode);
+        if (signalExitCode == 0)
+            SetFailureCode();
+        else
+            Context.Runtime.Process.ExitCode = signalExitCode;
+    }
+
+    private sealed class InterruptedException(CancellationToken cancellationToken)
         : OperationCanceledException("The application was stopped while it was waiting.", cancellationToken)
     {
-        public bool IsHostStart => isHostStart;
-
         /// <summary>The host logs the exception that ends its start, and an ordinary stop is no defect.</summary>
         public override string? StackTrace => null;
     }

@@ -76,6 +76,23 @@ public sealed class StoppedServiceTests : ExitTests
         Assert.Equal((true, 0), (IsStopping(replica), Environment.ExitCode));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_program_that_catches_the_interruption_of_its_migrations_does_not_exit_with_0(bool waitsExplicitly) =>
+        RunNodes(async () =>
+        {
+            var replica = Build("a", election =>
+                election.AddMigrations<IServiceProvider>((_, token) => Task.Delay(Timeout.Infinite, token)));
+            var wait = waitsExplicitly ? replica.WaitForAsync() : replica.StartAsync();
+            await DelayAsync(5);
+
+            LifetimeOf(replica).StopApplication();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait);
+            Assert.Equal(1, Environment.ExitCode);
+        });
+
     private void AddServiceThatStopsApplication(ElectionBuilder election) =>
         election.AddHostedService(services => new Worker(async token =>
         {

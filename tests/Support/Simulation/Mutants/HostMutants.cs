@@ -69,14 +69,18 @@ internal static class HostMutants
             "an interrupted wait exits with code 0",
             "a script deploys although the migrations have not ended",
             new Edit(Waits, "Context.Runtime.Process.ExitCode = signalExitCode;", ";"))),
+        new(HostPromises.ExitCodesShowTheCause, new(
+            "the start ignores signals",
+            "a replica that the platform has stopped looks like one that has failed",
+            new Edit(ElectionService, "using var signals = _candidates[0].Lifetime.HandleSignals();", ""))),
         new(HostPromises.NoExitIsUnasked, new(
-            "a service that has finished ends the process",
+            "a service that declares false ends the process",
             "a handover restarts a correct application",
-            new Edit(SupervisedService, "await instance.FindLeftoverAsync() is", "Name is"))),
+            new Edit(SupervisedService, "Definition.StartsOncePerProcess ??", "instance.ReturnedAt is not null ||"))),
         new(HostPromises.StoppedServicesEnd, new(
             "a service that has returned is trusted",
             "its timer works beside the successor forever",
-            new Edit(SupervisedService, "instance is { MayLeaveWorkBehind: true }", "false"))),
+            new Edit(SupervisedService, "(instance.LacksDeclaration &&", "(false &&"))),
         new(HostPromises.BrokenMigrationsFailTests, new(
             "a test server is not recognized",
             "the test hangs, and shows no error",

@@ -103,6 +103,8 @@ internal sealed class HostProcess
 
     public bool WasWaitInterrupted { get; private set; }
 
+    public bool WasStartInterrupted { get; private set; }
+
     /// <summary>When a migration step that can never succeed first failed, or null.</summary>
     public long? MigrationBrokeAt { get; private set; }
 
@@ -165,8 +167,7 @@ internal sealed class HostProcess
         _deployment.Work.OnBeginning(execution);
         _executions.Add(execution);
         stoppingToken.Register(execution.OnStopRequested);
-        // A callback that captured the execution context would count as something that a service has left behind.
-        _candidate?.Leadership?.Resigning.UnsafeRegister(_ => execution.TermEndedAt = Now, null);
+        _candidate?.Leadership?.Resigning.Register(() => execution.TermEndedAt = Now);
         return execution;
     }
 
@@ -237,6 +238,11 @@ internal sealed class HostProcess
                 MainKind.IntegrationTest => TestAsync(),
                 _ => RunHostAsync(),
             });
+        }
+        catch (OperationCanceledException) when (Phase == MainPhase.Starting)
+        {
+            WasStartInterrupted = true;
+            throw;
         }
         finally
         {

@@ -21,8 +21,8 @@ internal sealed class ExitChecks(Deployment deployment)
     /// <summary>How long a stop may continue when it waits neither for the application nor for a fault.</summary>
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(3);
 
-    /// <summary>A service may wait 2 s for others to stop, and the collections that follow take 1.1 s.</summary>
-    private static readonly TimeSpan LeftoverLimit = TimeSpan.FromSeconds(3.5);
+    /// <summary>A service may wait 2 s for others to stop.</summary>
+    private static readonly TimeSpan LeftoverLimit = TimeSpan.FromSeconds(2.4);
 
     /// <summary>
     /// Work that runs this long after its cancellation may count as hung. The library measures the shutdown timeout
@@ -98,10 +98,13 @@ internal sealed class ExitChecks(Deployment deployment)
     private void CheckExitCode(HostProcess process, StopRequest stop)
     {
         var isFailure = stop.Cause is StopCause.Library or StopCause.ServiceCall;
-        var isSignalInWait =
-            stop is { Cause: StopCause.Signal, Phase: MainPhase.WaitingBeforeStart or MainPhase.WaitingAfterStart };
-        // A program whose explicit wait is interrupted has not done its work.
-        var isRight = process.WasWaitInterrupted switch
+        var isSignalInWait = stop is
+        {
+            Cause: StopCause.Signal,
+            Phase: MainPhase.WaitingBeforeStart or MainPhase.Starting or MainPhase.WaitingAfterStart,
+        };
+        // A program whose start or explicit wait is interrupted has not done its work.
+        var isRight = (process.WasWaitInterrupted || process.WasStartInterrupted) switch
         {
             true when isSignalInWait => process.ExitCode is 130 or 143,
             true => process.ExitCode is 1 or 130 or 143,
