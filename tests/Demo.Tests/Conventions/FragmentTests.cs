@@ -31,6 +31,7 @@ public sealed class FragmentTests
         record Report(DateTime Night = default, bool IsExpired = false);
         record User;
         class Rates;
+        class ExportSettings { public string Cron; }
         class HelpDesk { public Task OpenAsync(string text, CancellationToken token) => null; }
         class PriceFeed { public event Action<decimal> Changed; }
         class TenantContext : DbContext { public Task<JobOutcome> BillAsync(CancellationToken token) => null; }
@@ -49,6 +50,7 @@ public sealed class FragmentTests
         class OutboxSender : Worker;
         class PriceTimer : Worker;
         class QueueReader(string queue) : Worker;
+        class SearchWarmUp : Worker;
         class SessionCleaner : Worker;
 
         static class Application
@@ -62,7 +64,7 @@ public sealed class FragmentTests
             public static Task ConvertToCentsAsync(ShopContext shop, CancellationToken token) => null;
             public static Task ExportAllAsync(JobContext context, CancellationToken token) => null;
             public static Task ExportAsync(int batch, CancellationToken token) => null;
-            public static Task<JobOutcome> ExportRowsAsync(DbConnection connection, CancellationToken token) => null;
+            public static Task<JobOutcome> ExportRowsAsync(ShopContext shop, CancellationToken token) => null;
             public static Task ImportAsync(JobContext context, CancellationToken token) => null;
             public static Task InvoiceAsync(JobContext context, CancellationToken token) => null;
             public static Task<IEnumerable<string>> ListTenantsAsync(IServiceProvider s, CancellationToken t) => null;

@@ -3,6 +3,7 @@ using AspireElection.Fencing;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
@@ -86,6 +87,19 @@ public sealed class CommitOnceJobTests(SqliteDatabase database) : IAsyncDisposab
 
         _work = _ => Task.CompletedTask;
         Assert.EndsWith("True", await RunNowAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_function_that_returns_after_ApplicationStopping_is_rolled_back()
+    {
+        _work = _ =>
+        {
+            _host!.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            return Task.CompletedTask;
+        };
+        await StartAsync(JobSchedule.Once("v1"));
+
+        Assert.Contains("canceled", await NextResultAsync(), StringComparison.Ordinal);
     }
 
     public async ValueTask DisposeAsync()

@@ -10,9 +10,6 @@ internal sealed class CandidateDisposal : IAsyncDisposable
 {
     public Candidate? Candidate { get; set; }
 
-    /// <summary>The jobs whose idle instances have scopes, which the container does not dispose.</summary>
-    public IReadOnlyList<ScopedJob> JobClasses { get; set; } = [];
-
     public async ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
@@ -21,7 +18,5 @@ internal sealed class CandidateDisposal : IAsyncDisposable
 
         await candidate.DisposeAsync();
         candidate.Work.Workload.Context?.Failures?.Stop();
-        foreach (var job in JobClasses)
-            await job.CloseAsync();
     }
 }

@@ -84,10 +84,6 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         foreach (var job in jobs)
             await job.TokenCanceled;
 
-        // A partitioned job is polled by its node, and not by a term.
-        foreach (var job in Slots.Select(slot => slot.Definition).OfType<JobDefinition>())
-            await (term.Partition is null ? job.ReleaseAsync() : default);
-
         void StartOthers(Func<string, bool> isAdmitted)
         {
             var admitted = waiting.FindAll(loop => loop.Names.Any(isAdmitted));
@@ -141,7 +137,11 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         var firstRead = context.Commands.TryReadAsync(term.Stopping);
         var entries = await ReadRecordsAsync(term);
         foreach (var job in Slots.Select(slot => slot.Definition).OfType<JobDefinition>())
+        {
+            job.MarkOutdated(isUrgent: true);
             await job.PollAsync();
+        }
+
         // The records have just been read, so a second failure is specific to the commands, such as a permission that
         // does not cover their election. The work then runs by the commands that the last leader recorded.
         await ReadAgainIfFailedAsync().CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
@@ -160,6 +160,8 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         // A service needs its record only to count crashes, and a handover rules one out.
         if (definition is ServiceDefinition)
             return term.Leadership.Succession.WasHandedOver ? null : await ReadRecordsAsync(term);
+        // Thousands of terms may begin together, so they share the node's next poll.
+        ((JobDefinition)definition).MarkOutdated(isUrgent: false);
         var entries = await ReadRecordsAsync(term);
         // Since the last poll, a run may have been canceled, or the store may have lost that a request was served.
         var commands = context.Commands.For(definition, term.Partition!.Key);

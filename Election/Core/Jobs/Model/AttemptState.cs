@@ -18,6 +18,8 @@ internal sealed class AttemptState(params CancellationToken[] tokens)
     /// <summary>The IDs of the commit records that the attempt has used, or is using.</summary>
     public ConcurrentDictionary<string, bool> UsedRecords => LazyInitializer.EnsureInitialized(ref field);
 
+    public bool IsCanceled => Array.Exists(tokens, token => token.IsCancellationRequested);
+
     public void ThrowIfCanceled()
     {
         foreach (var token in tokens)

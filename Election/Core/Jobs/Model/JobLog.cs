@@ -124,11 +124,4 @@ internal static partial class JobLog
 
     [LoggerMessage(112, LogLevel.Information, "Election '{Election}': starting services in term {Term}: {Services}")]
     public static partial void StartingServices(ILogger logger, string election, long term, List<string> services);
-
-    [LoggerMessage(255, LogLevel.Warning,
-        "Election '{Election}': more than {Count} runs of job '{Job}' have left callbacks on their cancellation " +
-        "token. Further ones are freed without being called, unless a timer, thread or I/O operation of their run " +
-        "is still active. Dispose registrations and linked token sources, or use context.Leadership.Resigning to " +
-        "stop a subscription")]
-    public static partial void CallbacksLeft(ILogger logger, string election, string job, int count);
 }

@@ -5,9 +5,10 @@ namespace AspireElection.Jobs;
 /// The token passed to <see cref="RunAsync"/> is canceled when the leader resigns, stops or loses its lease. The job
 /// should then end within <see cref="ElectionOptions.DrainLimit"/>, because a handover waits for it.
 /// <para>
-/// A run that ends after the cancellation is interrupted and repeated, whether it throws an
-/// <see cref="OperationCanceledException"/> or returns. Only a run that has itself resigned or stopped its host keeps
-/// its result. See also <see cref="JobRetry.FinishOnHandover"/> and <see cref="JobRetry.TimeLimit"/>.
+/// A run that ends after the cancellation, or after the host's <c>ApplicationStopping</c>, is interrupted and repeated,
+/// whether it throws an <see cref="OperationCanceledException"/> or returns. Only a run that has itself resigned or
+/// stopped its host keeps its result. See also <see cref="JobRetry.FinishOnHandover"/> and
+/// <see cref="JobRetry.TimeLimit"/>.
 /// </para>
 /// <para>
 /// Once <see cref="Leadership.Lost"/> is canceled, another node may already be the leader, so every write should carry

@@ -17,10 +17,6 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     private volatile bool _hasEndedTerm;
     private volatile bool _hasTimedOutFirst;
 
-    // A timer, task or thread that the run leaves behind captures Current. This field then keeps the token alive, with
-    // the callback that stops that work.
-    private CancellationToken _token;
-
     /// <inheritdoc cref="JobContext.ScheduledTime"/>
     public DateTimeOffset ScheduledTime { get; } =
         TimeZoneInfo.ConvertTime(run.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
@@ -50,6 +46,11 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     /// <summary>The job may observe this token of the leadership, which is canceled just before its own.</summary>
     private CancellationToken TermEnds => _policy.FinishOnHandover ? Leadership.Lost : Leadership.Resigning;
 
+    /// <summary>The job may also observe the host's token, which is canceled before the term begins to end.</summary>
+    private CancellationToken HostStops => _policy.FinishOnHandover ? default : term.Election.Host.ApplicationStopping;
+
+    private bool IsInterrupted => (term.IsEnding || term.Election.Host.IsStopRequested) && !_hasTimedOutFirst;
+
     /// <summary>A run that resigns or stops its host causes the cancellation, typically as its last action.</summary>
     private bool MayBeUnfinished => ReturnedAfterCancellation && !_hasEndedTerm;
 
@@ -61,18 +62,18 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
         using var whenDraining =
             _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
-        _token = cancellation.BeginRun(_policy);
+        var token = cancellation.BeginRun(_policy);
         using var whenEnded = new Undo(cancellation.EndRun);
         using var whenDrained = drain.Token.UnsafeRegister(_ => cancellation.CancelRun(), null);
         using var whenTimedOut = timeout.Token.Register(() =>
         {
-            _hasTimedOutFirst = !_token.IsCancellationRequested;
+            _hasTimedOutFirst = !token.IsCancellationRequested;
             cancellation.CancelRun();
         });
         try
         {
             JobOutcome? outcome = null;
-            var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(_token));
+            var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
             await SuperviseAsync(call, cancellation);
             IsCanceled &= outcome is null || ReturnedAfterCancellation;
             if (ReturnedLate && !IsCanceled)
@@ -80,7 +81,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
 
             return MayBeUnfinished ? null : outcome;
         }
-        catch (Exception error) when ((IsCanceled || (term.IsEnding && !_hasTimedOutFirst)) && IsCancellation(error))
+        catch (Exception error) when ((IsCanceled || IsInterrupted) && IsCancellation(error))
         {
             return null;
         }
@@ -173,7 +174,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
             Name = job.Name,
             ScheduledTime = ScheduledTime,
             Attempt = run.Attempts,
-            State = new AttemptState(token, TermEnds)
+            State = new AttemptState(token, TermEnds, HostStops)
             {
                 Schedule = _schedule,
                 Version = run.Version ?? _schedule.Version,
@@ -182,16 +183,16 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         };
         var outcome = await job.Job.RunAsync(context, token) ??
             throw new InvalidOperationException($"The job returned null instead of a {nameof(JobOutcome)}.");
-        OnReturned(token);
+        OnReturned(context.State);
         return outcome;
     }
 
     /// <summary>A run that stops its host in a finally block may already have been interrupted.</summary>
     private void OnStoppingHost() => _hasEndedTerm |= Leadership.StopReason is null or LossReason.Stopped;
 
-    private void OnReturned(CancellationToken token)
+    private void OnReturned(AttemptState state)
     {
         _hasEndedTerm |= RunningCode.Caller?.HasEndedTerm == true;
-        ReturnedAfterCancellation = token.IsCancellationRequested || TermEnds.IsCancellationRequested;
+        ReturnedAfterCancellation = state.IsCanceled;
     }
 }

@@ -24,7 +24,6 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     private volatile JobRetry _policy = job.Retry ?? JobRetry.Default;
     private string? _error;
     private long _nextMissWarningAt = long.MinValue;
-    private bool _hasWarnedOfLeak;
 
     public ILeaderJob Job => job;
 
@@ -47,9 +46,6 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 
     /// <summary>The timestamp at which to call <see cref="PollAsync"/>. A function's schedule cannot change.</summary>
     public long PollAt { get; private set; } = job is DelegateJob ? long.MaxValue : clock.After(PollInterval);
-
-    /// <summary>Returns true once, for all terms and partitions of this node.</summary>
-    public bool TakeLeakWarning() => !Interlocked.Exchange(ref _hasWarnedOfLeak, true);
 
     /// <summary>Returns how long a success may be missing before the job is overdue.</summary>
     public TimeSpan GetGracePeriod(DateTimeOffset now) =>
@@ -86,6 +82,9 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
         if (clock.GetTimestamp() < PollAt)
             return false;
         PollAt = clock.After(PollInterval);
+        if (job is IReloadableJob reloadable && !reloadable.TakeOutdated())
+            return false;
+
         var previous = Schedule;
         try
         {
@@ -104,8 +103,17 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
         return Schedule != previous;
     }
 
-    /// <summary>Called when the polls end, so that this node holds nothing which a successor needs.</summary>
-    public ValueTask ReleaseAsync() => job is IReloadableJob reloadable ? reloadable.ReleaseAsync() : default;
+    /// <summary>Makes the next poll read a job class, because another node may have run the job.</summary>
+    /// <param name="isUrgent">Whether that poll is due immediately.</param>
+    public void MarkOutdated(bool isUrgent)
+    {
+        if (job is not IReloadableJob reloadable)
+            return;
+
+        reloadable.MarkOutdated();
+        if (isUrgent)
+            PollAt = long.MinValue;
+    }
 
     private async ValueTask<JobSchedule> ReloadAsync()
     {
@@ -127,8 +135,10 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 /// <summary>A job whose schedule and retry policy are copies that must be refreshed.</summary>
 internal interface IReloadableJob
 {
-    ValueTask ReloadAsync();
+    void MarkOutdated();
 
-    /// <summary>Releases what the reloads keep, until the next one.</summary>
-    ValueTask ReleaseAsync();
+    /// <summary>Returns whether the copies need a reload, which the caller then makes.</summary>
+    bool TakeOutdated();
+
+    ValueTask ReloadAsync();
 }

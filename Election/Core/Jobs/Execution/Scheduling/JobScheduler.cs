@@ -94,7 +94,9 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
             if (decisions.Find(entry => entry.Decision.Run is not null) is ({ } next, { Run: { } reason }))
             {
                 // A wait for a run of an earlier term or for a turn may be long, so the decision is then made again.
-                if (next.Slot.IsBusy)
+                if (term.Election.Host.IsStopRequested)
+                    await WaitForShutdownAsync();
+                else if (next.Slot.IsBusy)
                     await next.Slot.WhenIdleAsync(term);
                 else if (next.RunLimit is { } limit && _turn is null)
                     await WaitForTurnAsync(next, limit);
@@ -119,6 +121,17 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
     {
         await job.RunAsync(reason);
         EndTurn();
+    }
+
+    /// <summary>
+    /// No run starts once the application is stopping, because it would count as interrupted. A host that ignores that
+    /// request must not keep the jobs from other nodes, so its node then leaves the election.
+    /// </summary>
+    private async Task WaitForShutdownAsync()
+    {
+        await term.Election.Clock.PauseAsync(term.Election.Host.ShutdownLimit, term.Stopping);
+        if (!term.IsEnding)
+            _ = term.Context.Main.Lifetime.StopAsync();
     }
 
     private async Task WaitForTurnAsync(ScheduledJob job, RunLimit limit)

@@ -36,7 +36,7 @@ internal sealed class ScheduledJob : ActiveWork
         _job = (JobDefinition)slot.Definition;
         _journal = journal;
         _reporter = new(_job, term);
-        _cancellation = new(_job, term);
+        _cancellation = new(term);
         _position = position;
         _failures = term.Context.Failures is { } queue ? new(_job, term, journal, queue) : null;
         _firstTerm = existed ? journal.History.Plan.FirstTerm : term.Leadership.Token;

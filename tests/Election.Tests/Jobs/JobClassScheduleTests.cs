@@ -6,66 +6,70 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Tests the instance of a job class from which the schedule is read between runs.</summary>
-public sealed class IdleJobClassTests : SimulatedHostTests
+/// <summary>Tests when the schedule of a job class is read, and that no instance stays alive for it.</summary>
+public sealed class JobClassScheduleTests : SimulatedHostTests
 {
     private static readonly TimeSpan SeveralReads = TimeSpan.FromSeconds(20);
     private static readonly JobSchedule Yearly = JobSchedule.Cron("0 3 1 7 *");
     private static readonly JobSchedule Hourly = JobSchedule.Every(TimeSpan.FromHours(1));
 
     private readonly Probe _probe = new();
+    private bool _isSingleton;
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_idle_job_keeps_one_instance_until_the_host_is_disposed(bool isPartitioned) => Run(async () =>
+    public void A_job_that_is_not_running_has_no_instance_and_creates_none(bool isPartitioned) => Run(async () =>
     {
-        await using (var replica = await LeadAsync(isPartitioned))
-        {
-            var created = _probe.Created;
-
-            await World.DelayAsync(SeveralReads);
-
-            Assert.Equal(created, _probe.Created);
-            Assert.Equal((1, 1), (_probe.LiveJobs, _probe.LiveScopes));
-        }
-
-        Assert.Equal((0, 0), (_probe.LiveJobs, _probe.LiveScopes));
-    });
-
-    [Fact]
-    public void A_follower_keeps_no_instance() => Run(async () =>
-    {
-        await using var leader = await LeadAsync();
-        await using var follower = await Create("follower").StartAsync();
-
+        await using var replica = await LeadAsync(isPartitioned);
+        await replica.Node.RunJobAsync("job");
         await World.DelayAsync(SeveralReads);
-
-        Assert.Equal((1, 1), (_probe.LiveJobs, _probe.LiveScopes));
-    });
-
-    [Fact]
-    public void A_former_leader_keeps_no_instance() => Run(async () =>
-    {
-        await using var replica = await LeadAsync();
-        await World.DelayAsync(SeveralReads);
-
-        replica.Node.Standby = true;
-        await World.DelayAsync(SeveralReads);
-
-        Assert.Equal((0, 0), (_probe.LiveJobs, _probe.LiveScopes));
-    });
-
-    [Fact]
-    public void A_schedule_that_the_property_reads_changes_without_a_new_instance() => Run(async () =>
-    {
-        await using var replica = await LeadAsync();
         var created = _probe.Created;
 
-        _probe.InProperty = () => JobSchedule.Cron("0 4 1 7 *");
+        await World.DelayAsync(SeveralReads);
 
-        Assert.Equal("0 4 1 7 * UTC", await ReadScheduleAsync(replica));
-        Assert.Equal(created, _probe.Created);
+        Assert.Equal((1, created), (_probe.Runs, _probe.Created));
+        Assert.Equal((0, 0), (_probe.LiveJobs, _probe.LiveScopes));
+    });
+
+    [Fact]
+    public void A_term_is_planned_with_the_current_schedule() => Run(async () =>
+    {
+        await using var replica = await LeadAsync();
+        _probe.InConstructor = () => Hourly;
+
+        await replica.Node.ResignAsync();
+        await World.DelayAsync(SeveralReads);
+
+        Assert.Equal(1, _probe.Runs);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_schedule_of_a_singleton_changes_between_runs(bool isPartitioned) => Run(async () =>
+    {
+        _isSingleton = true;
+        await using var replica = await LeadAsync(isPartitioned);
+
+        _probe.InProperty = () => Hourly;
+        await World.DelayAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal((1, 1), (_probe.Runs, _probe.Created));
+    });
+
+    [Fact]
+    public void A_property_that_keeps_throwing_keeps_the_schedule_and_creates_no_instances() => Run(async () =>
+    {
+        await using var replica = await LeadAsync();
+
+        _probe.InProperty = () => JobSchedule.Cron("typo");
+        replica.Reload();
+        await World.DelayAsync(SeveralReads);
+        var created = _probe.Created;
+
+        Assert.Equal(("0 3 1 7 * UTC", created), (await ReadScheduleAsync(replica), _probe.Created));
+        Assert.Single(replica.Log, line => line.Contains("could not be read", StringComparison.Ordinal));
     });
 
     [Theory]
@@ -81,7 +85,7 @@ public sealed class IdleJobClassTests : SimulatedHostTests
         var created = _probe.Created;
         await World.DelayAsync(SeveralReads);
 
-        Assert.Equal((1, created, 1), (_probe.Runs, _probe.Created, _probe.LiveJobs));
+        Assert.Equal((1, created, 0), (_probe.Runs, _probe.Created, _probe.LiveJobs));
     });
 
     [Fact]
@@ -165,6 +169,9 @@ public sealed class IdleJobClassTests : SimulatedHostTests
         {
             election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of());
             election.Services.AddSingleton(_probe).AddScoped<Work>();
+            if (_isSingleton)
+                election.Services.AddSingleton(_ => new Job(new Work(_probe)));
+
             _ = isPartitioned ? election.AddPartitionedJob<Job>(1) : election.AddLeaderJob<Job>();
         }
     }
