@@ -129,9 +129,12 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
     /// </summary>
     private async Task WaitForShutdownAsync()
     {
-        await term.Election.Clock.PauseAsync(term.Election.Host.ShutdownLimit, term.Stopping);
+        var clock = term.Election.Clock;
+        await clock.PauseAsync(term.Election.Host.ShutdownLimit.ForTimer(), term.Stopping);
         if (!term.IsEnding)
             _ = term.Context.Main.Lifetime.StopAsync();
+
+        await clock.PauseAsync(Timeout.InfiniteTimeSpan, term.Stopping);
     }
 
     private async Task WaitForTurnAsync(ScheduledJob job, RunLimit limit)
