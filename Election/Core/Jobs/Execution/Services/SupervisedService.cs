@@ -179,8 +179,9 @@ internal sealed class SupervisedService : ActiveWork
 
         var cause =
             instance.LacksDeclaration ? "does not declare StartsOncePerProcess" : "can start only once per process";
-        Term.Election.Lifetime.Exit(
-            $"'{Name}'", () => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause), retires: true);
+        Term.Election.Lifetime.Exit($"'{Name}'", LogCause, retires: true);
+
+        void LogCause() => ServiceLog.ServiceSpent(Term.Logger, Term.Election.Election, Name, cause);
     }
 
     /// <summary>
