@@ -39,6 +39,7 @@ internal sealed class FixtureNode : IAsyncDisposable
             options.LeaseDuration = TimeSpan.FromSeconds(30);
             options.RetryPeriod = TimeSpan.FromMilliseconds(200);
             options.Standby = IsStandby;
+            options.EnvironmentName = EnvironmentName;
             options.WarmUp = false;
             // The migrations read the ledger, and a node does not campaign while its host waits for them.
             options.WaitForMigrations = !store.ReadsNeedLease;
@@ -52,6 +53,9 @@ internal sealed class FixtureNode : IAsyncDisposable
     public string Id { get; }
 
     public bool IsStandby { get; init; }
+
+    /// <inheritdoc cref="ElectionOptions.EnvironmentName"/>
+    public string? EnvironmentName { get; init; }
 
     public FixtureStore Store { get; }
 

@@ -8,10 +8,16 @@ namespace AspireElection.Tests.StoredData;
 /// </remarks>
 internal abstract class FixturePart
 {
+    /// <summary>Whether a leader has had the part's work at <see cref="FixtureRecorder.DowntimeStart"/>.</summary>
+    public virtual bool FollowsDowntime => false;
+
     /// <summary>Registers the part's work, on both the nodes that record a fixture and those that open it.</summary>
     public virtual void Add(FixtureNode node, ElectionBuilder election)
     {
     }
+
+    /// <summary>Returns when that leader may stop. It is called only if <see cref="FollowsDowntime"/> is true.</summary>
+    public virtual Task RecordBeforeDowntimeAsync(FixtureNode leader) => Task.CompletedTask;
 
     /// <summary>Returns when the leader has stored the part's data.</summary>
     public virtual Task RecordAsync(FixtureNode leader) => Task.CompletedTask;

@@ -6,11 +6,15 @@ namespace AspireElection.Tests.StoredData;
 /// <summary>The parts of fixtures, by the names that their headers use.</summary>
 internal static class FixtureParts
 {
-    /// <summary>The parts that apply to every store.</summary>
+    /// <summary>The parts that a store has unless it excludes them.</summary>
     public static IEnumerable<string> Common =>
-        ["steps", "ledger", "jobs", "commands", "occurrences", "cron", "cancels", "unfinished-runs", "unfinished-list"];
+    [
+        "steps", "ledger", "jobs", "commands", "occurrences", "cron", "cancels", "unfinished-runs", "unfinished-list",
+        "backlog", "owed", "environment",
+    ];
 
-    public static IEnumerable<string> Partitioned => ["partitions", "key-requests", "key-occurrences"];
+    public static IEnumerable<string> Partitioned =>
+        ["partitions", "key-requests", "key-occurrences", "key-times", "listings"];
 
     public static IEnumerable<string> Caches => ["cache", "refreshed-cache", "lossy-cache", "unshared-cache"];
 
@@ -28,6 +32,12 @@ internal static class FixtureParts
         "unfinished-list" => new UnfinishedListPart(),
         "occurrences" => new OccurrencesPart(key: null),
         "key-occurrences" => new OccurrencesPart(PartitionsPart.Keys[1]),
+        "backlog" => new BacklogPart(),
+        "owed" => new OwedPart(),
+        "key-times" => new KeyTimesPart(),
+        "listings" => new ListingsPart(),
+        "environment" => new EnvironmentPart(),
+        "step-table" => new StepTablePart(),
         "steps" => new StepsPart(isChanged: true),
         "unchanged-steps" => new StepsPart(isChanged: false),
         "commits" => new CommitsPart(),

@@ -1,3 +1,6 @@
+using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
+
 namespace AspireElection.Tests.StoredData;
 
 /// <summary>Lets the current build write a typical state to an empty store.</summary>
@@ -9,10 +12,14 @@ internal static class FixtureRecorder
     /// <summary>The leader must have started by the time of the cron jobs.</summary>
     private static readonly TimeSpan StartupAllowance = TimeSpan.FromSeconds(6);
 
+    /// <summary>So long ago that a yearly job has missed more occurrences than its state shows.</summary>
+    public static DateTimeOffset DowntimeStart { get; } = new(2001, 6, 1, 0, 0, 0, TimeSpan.Zero);
+
     public static async Task<FixtureHeader> WriteAsync(FixtureStore store, string[] partNames)
     {
         await RaiseTokenAsync(store);
         var parts = Array.ConvertAll(partNames, FixtureParts.Create);
+        await RecordBeforeDowntimeAsync(store, Array.FindAll(parts, part => part.FollowsDowntime));
         var cronTime = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds()) + StartupAllowance;
         long token;
         await using (var leader = new FixtureNode(FixtureNode.Earlier, store, cronTime))
@@ -35,6 +42,15 @@ internal static class FixtureRecorder
         }
 
         return new(DateTimeOffset.UtcNow, cronTime, token, partNames);
+    }
+
+    private static async Task RecordBeforeDowntimeAsync(FixtureStore store, FixturePart[] parts)
+    {
+        await using var leader = new FixtureNode(FixtureNode.Earlier, store, DowntimeStart);
+        leader.Builder.Services.AddSingleton(ElectionRuntime.Default with { Clock = new ShiftedClock(DowntimeStart) });
+        await leader.StartAsync(parts);
+        foreach (var part in parts)
+            await part.RecordBeforeDowntimeAsync(leader);
     }
 
     /// <summary>Acquires and releases the lease as a candidate that has seen a term far ahead of the clock.</summary>

@@ -7,6 +7,9 @@ internal sealed class QuorumFixtureStore : FolderFixtureStore
 {
     public override string Name => "quorum";
 
+    /// <summary>The nodes of a quorum do not compare their environments.</summary>
+    public override IEnumerable<string> Parts => base.Parts.Except(["environment"]);
+
     public override bool ReadsNeedLease => true;
 
     public override void Use(ElectionBuilder election) => election.UseQuorum(options =>

@@ -8,7 +8,8 @@ namespace AspireElection.Tests.StoredData.Stores;
 /// <summary>A SQL database. A row is a statement that creates or fills a table.</summary>
 internal abstract class SqlFixtureStore : FixtureStore
 {
-    public override IEnumerable<string> Parts => [.. base.Parts, .. FixtureParts.Partitioned, "fence", "commits"];
+    public override IEnumerable<string> Parts =>
+        [.. base.Parts, .. FixtureParts.Partitioned, "fence", "commits", "step-table"];
 
     /// <summary>A query for the names of the tables, in their order.</summary>
     protected abstract string ListTables { get; }
