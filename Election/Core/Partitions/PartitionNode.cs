@@ -231,7 +231,7 @@ internal sealed class PartitionNode
 
     /// <summary>
     /// Whether new terms wait for the planner, because no node has listed the keys since an occurrence. A key may have
-    /// ended in that outage. The wait is limited, because the planner may be of a release that records no listings.
+    /// ended in that outage. The wait is limited, because the planner's build may have a schedule without listings.
     /// While the key source fails, a job that owes its occurrences keeps waiting, because it loses none.
     /// </summary>
     private bool AwaitsListing()

@@ -47,7 +47,7 @@ internal sealed partial class RaftState
         foreach (var peer in Others(Eligible))
         {
             // The original notification that the lease was released may have been lost, so every candidate repeats it.
-            // It is a separate message because the previous release's wire format has no room for it in a Pre-Vote.
+            // It is a separate message because the wire format has no room for it in a Pre-Vote.
             if (_promise.ReleasedTerm >= 0)
                 Send(new LeaseReleased(_settings.Self, peer, _promise.ReleasedTerm));
             Send(new PreVoteRequest(_settings.Self, peer, NextTerm, _campaign.Number, _log.LastIndex, _log.LastTerm));

@@ -1,5 +1,4 @@
 using AspireElection.Hosting;
-using AspireElection.Stores;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Jobs.Ordinary;
 using Microsoft.Extensions.DependencyInjection;
@@ -58,19 +57,6 @@ public sealed class RenamedServiceTests
     {
         await RunAndStopAsync(deployment, Add<FeedReader>(), seconds: 2.5 * Hour);
         await deployment.DelayAsync(23.9 * Hour);
-
-        await AssertHeldBackAsync(await StartAsync(deployment, Add<OrderImport>()));
-    });
-
-    [Fact]
-    public void A_listed_node_shows_a_recent_run_that_no_planner_has_recorded() => Deployment.Run(async deployment =>
-    {
-        var old = await StartAsync(deployment, Add<FeedReader>());
-        var plan = PartitionElections.Plan(PartitionElections.PrefixOf(old.Node.Election, "FeedReader"));
-        var member = Assert.Single(await deployment.Store.ListAsync(plan, default));
-        await deployment.StopAsync(old);
-        await deployment.DelayAsync(26 * Hour);
-        await deployment.Store.HeartbeatAsync(member, default);
 
         await AssertHeldBackAsync(await StartAsync(deployment, Add<OrderImport>()));
     });

@@ -8,7 +8,7 @@ namespace AspireElection.Jobs;
 /// <summary>A problem that only one node can see. It applies for as long as that incarnation is alive.</summary>
 internal sealed record ProblemReport(string NodeId, string Incarnation, string Job, string Text)
 {
-    /// <summary>When the job became overdue, or null for another problem or from an earlier release.</summary>
+    /// <summary>When the job became overdue, or null for another problem.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? OverdueSince { get; init; }
 

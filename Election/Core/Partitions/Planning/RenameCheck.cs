@@ -92,13 +92,7 @@ internal sealed class RenameCheck(PartitionService service, PlanLedger ledger)
         if (isOfOtherApplication)
             return false;
 
-        var since = Context.Clock.GetUtcNow() - MaxIdleTime;
-        if (other.ActiveAt >= since)
-            return true;
-
-        // A planner of an earlier release records no activity, but its nodes are listed until they stop in order.
-        var members = await Context.Store.ListAsync(election, cancellationToken);
-        return members.Any(member => member.LastHeartbeat >= since);
+        return other.ActiveAt >= Context.Clock.GetUtcNow() - MaxIdleTime;
     }
 
     private async Task<bool> HasCheckpointAsync(string name, CancellationToken cancellationToken)

@@ -37,7 +37,7 @@ internal sealed record PartitionPlan(
         ReadOnlyDictionary<string, KeyListing>.Empty;
 
     /// <summary>
-    /// When a listing had these keys. Null unless this release has planned a cron job with a key source.
+    /// When a listing had these keys. Null unless the planner has recorded the listings of a cron job.
     /// </summary>
     public DateTimeOffset? ListedAt { get; init; }
 

@@ -97,7 +97,7 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
         _activeAt = time;
     }
 
-    /// <summary>These keys are stored apart from the plan, from which an earlier release would drop them.</summary>
+    /// <summary>Stores <see cref="Removed"/>, which has a separate key in the ledger.</summary>
     public async Task WriteRemovedAsync(
         Term term, Dictionary<string, DateTimeOffset> removed, CancellationToken cancellationToken)
     {

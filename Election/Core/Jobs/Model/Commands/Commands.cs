@@ -79,7 +79,7 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     /// <summary>
     /// Makes a retry or dismissal apply to all occurrences after <see cref="At"/> through this time. That start is
-    /// never an occurrence, so an earlier release does nothing.
+    /// one tick before a whole second, and so never an occurrence.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? Through { get; init => field = JobState.NullIfImplausible(value); }

@@ -20,7 +20,7 @@ internal sealed record KeyListing
     /// <inheritdoc cref="Partitions.PartitionKey.Ends"/>
     public DateTimeOffset? Ends { get; init; }
 
-    /// <summary>False if an earlier release has written the plan, and so dropped the key's times.</summary>
+    /// <summary>False if the key's times are unknown, because the plan records no listings or lacks the key.</summary>
     public bool HasTimes { get; init; }
 
     /// <summary>The job's <see cref="Backlog.OwedSince"/>, for a key that has no record yet.</summary>
