@@ -66,10 +66,10 @@ public sealed class LedgerSizeTests(KubernetesServer server, ITestOutputHelper o
             };
             var run = draft.Describe(time.AddTicks(_random.Next(1_000_000)), result, PastRun.Failed);
             var record = draft.Record.WithAttempt(run with { ScheduledTime = time, Attempts = 1 });
-            var times = UnfinishedRun.Apply(record.Unfinished.ListTimes(), new(time, PastRun.Failed, 1));
-            var unfinished = record.Unfinished.With(times, record.Runs, run);
+            var backlog = record.Backlog.List(new(time, state.Schedule, PastRun.Failed) { Attempts = 1 });
+            var unfinished = record.Unfinished.With(backlog.ListLatest(UnfinishedRun.Kept), record.Runs, run);
             record = record.WithSite(result.Site) with { State = draft.Finish(result), Unfinished = unfinished };
-            draft = draft with { Record = record };
+            draft = draft with { Record = record with { Backlog = backlog } };
         }
 
         return draft;

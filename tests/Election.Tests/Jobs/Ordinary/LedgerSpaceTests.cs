@@ -64,6 +64,31 @@ public sealed class LedgerSpaceTests
             Assert.Equal(unfinished, await job.UnfinishedAsync());
         });
 
+    [Fact]
+    public void A_full_ledger_merges_the_listed_ranges_of_an_idle_job_to_store_the_state_of_another() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, time) => time.Hour % 2 == 0 };
+            var store = new InterceptedStore(cluster.Store);
+            var replica = await cluster.StartAsync(
+                election => job.Add(election.AddJob("export", JobSchedule.Manual, () => { })), store: store);
+            await job.UntilAsync(7, 60);
+            var isFull = true;
+            store.OnWriteEntry = (key, value) =>
+            {
+                isFull &= key != "jobs/bill" || JobState.FromJson(value)!.Plan!.Backlog!.Listed.Ranges.Count > 1;
+                if (isFull && key.StartsWith("jobs/export", StringComparison.Ordinal))
+                    throw new ArgumentException("The ledger is full.");
+            };
+
+            await replica.Node.RunJobAsync("export");
+            await cluster.DelayAsync(5);
+
+            Assert.Equal(1, (await replica.StateAsync("export"))!.Runs);
+            var span = Assert.Single(await replica.Node.GetUnfinishedRunsAsync(Nights.Name).ToListAsync());
+            Assert.Equal(4, span.Count);
+        });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -51,7 +51,7 @@ internal static class WorkMutants
             new Edit(Closing, "Backlog = plan.Backlog.List(missed),", "")),
         InSearch("a resume skips what was due before the pause", "a short pause leaves waiting tenants unbilled",
             new Edit(Rules, "hasPassed || suspension.HasEndedByEnabling", "hasPassed || suspension.Until is not null")),
-        InSearch("an earlier release's list is ignored", "a rollback loses a failed night",
+        InSearch("an earlier release's list is ignored", "an upgrade loses a failed night",
             new Edit("Core/Jobs/Model/Records/RecordReader.cs",
                 "?? BacklogUpgrade.Convert(record)", "?? Backlog.None")),
         InSearch("a failed owed run is not retried", "a night waits for an operator after one timeout",

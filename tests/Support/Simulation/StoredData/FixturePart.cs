@@ -16,7 +16,7 @@ internal abstract class FixturePart
     {
     }
 
-    /// <summary>Returns when that leader may stop. It is called only if <see cref="FollowsDowntime"/> is true.</summary>
+    /// <summary>Returns when the leader before the downtime may stop. See <see cref="FollowsDowntime"/>.</summary>
     public virtual Task RecordBeforeDowntimeAsync(FixtureNode leader) => Task.CompletedTask;
 
     /// <summary>Returns when the leader has stored the part's data.</summary>

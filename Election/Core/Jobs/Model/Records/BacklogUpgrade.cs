@@ -1,8 +1,8 @@
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Derives the backlog of a record that an earlier release has written last. Such a leader knows only a list of 20
-/// occurrences, from which it removes those that are resolved and those for which it has no room.
+/// Derives the backlog of a record whose plan has none. A release without backlogs keeps only a list of 20 occurrences,
+/// from which it removes those that are resolved and those for which it has no room.
 /// </summary>
 internal static class BacklogUpgrade
 {

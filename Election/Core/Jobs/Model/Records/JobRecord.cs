@@ -36,8 +36,11 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// <summary>The details of the latest unfinished occurrences in <see cref="Backlog"/>.</summary>
     public UnfinishedList Unfinished { get; init; } = UnfinishedList.None;
 
-    /// <summary>Null if the job has never had a backlog.</summary>
+    /// <summary>Null unless an earlier release has left one.</summary>
     public BacklogCopy? Copy { get; init; }
+
+    /// <summary>Whether the stored plan has a backlog beside the copy, which can therefore be cleared.</summary>
+    public bool HasSupersededCopy { get; init; }
 
     /// <inheritdoc cref="JobPlan.CanceledVersions"/>
     public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }

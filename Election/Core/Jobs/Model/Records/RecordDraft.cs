@@ -67,7 +67,7 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
             RunningRetry = RunningRetry is { IsBackfill: false, IsOwed: false } ? RunningRetry : null,
             RunningBackfill = RunningRetry is { IsBackfill: true } ? RunningRetry : null,
             RunningOwed = RunningRetry is { IsOwed: true } ? RunningRetry : null,
-            Backlog = Plan.Backlog is { } backlog ? ToStored(backlog) : null,
+            Backlog = GetBacklogToStore(),
         };
         var state = State with
         {
@@ -90,18 +90,12 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
     {
         // A run-once job is rarely written, and a partition has its own ledger.
         var isFrequent = Plan.Version is null && !isPartition;
-        // A leader of an earlier release drops the plan's backlog, which is then derived from these two keys.
         if (Record.Unfinished.Term > 0)
-        {
-            var list = Unfinished with { ServedRetry = Plan.ServedRetry };
-            yield return new(UnfinishedList.KeySuffix, list.ToJson(), isFrequent) { MustPrecede = true };
-        }
+            yield return new(UnfinishedList.KeySuffix, Unfinished.ToJson(), isFrequent);
 
-        if (Record.Copy is { } copy)
-        {
-            copy = copy with { Backlog = ToStored(copy.Backlog), Shown = Unfinished.Runs.Count };
-            yield return new(BacklogCopy.KeySuffix, copy.ToJson(), isFrequent) { MustPrecede = true };
-        }
+        // If the plan were lost, a stale copy would repeat the occurrences that it shows as owed.
+        if (Record.HasSupersededCopy)
+            yield return new(BacklogCopy.KeySuffix, BacklogCopy.Cleared, isFrequent);
 
         yield return new("", Compose().ToJson(), isFrequent);
         if (Record.Runs.Count > 0)
@@ -135,5 +129,14 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
         return !historyShowsSuccess;
     }
 
-    private Backlog ToStored(Backlog backlog) => backlog == Compacted ? backlog.Compact() : backlog;
+    /// <summary>
+    /// Readers derive a missing backlog from the list and the copy, which can be stale. Work that has either therefore
+    /// stores its backlog even if that is empty, and whatever its schedule has become.
+    /// </summary>
+    private Backlog? GetBacklogToStore()
+    {
+        var canBeDerived = Record.Unfinished.Term > 0 || Record.Copy is not null;
+        var backlog = Plan.Backlog ?? (canBeDerived ? Record.Backlog : null);
+        return backlog == Compacted ? backlog?.Compact() : backlog;
+    }
 }

@@ -23,11 +23,13 @@ internal static class RecordReader
             .. runs.Where(run => run.HasSucceeded).Select(run => run.Version),
             state?.DoneVersion,
         ];
+        var copy = BacklogCopy.FromJson(entries.GetValueOrDefault(key + BacklogCopy.KeySuffix));
         var record = new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
             IsUnreadable = json is not null && state is null,
             Unfinished = UnfinishedList.FromJson(entries.GetValueOrDefault(key + UnfinishedList.KeySuffix)),
-            Copy = BacklogCopy.FromJson(entries.GetValueOrDefault(key + BacklogCopy.KeySuffix)),
+            Copy = copy,
+            HasSupersededCopy = copy is not null && state?.Plan?.Backlog is not null,
             CanceledVersions = CanceledVersion.ListInEffect(state?.Plan?.CanceledVersions, state),
             ErrorSites = ErrorSite.FromJson(entries.GetValueOrDefault(key + ErrorSite.KeySuffix)),
             Control = JobControlRecord.From(entries, job),

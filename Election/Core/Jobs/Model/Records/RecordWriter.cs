@@ -67,28 +67,6 @@ internal sealed class RecordWriter(
     /// <param name="suffix">Selects one entry, or all if it is null.</param>
     public async Task<Exception?> WriteChangesAsync(string? suffix = null)
     {
-        Exception? error = null;
-        HashSet<string> preceding = [];
-        bool continues;
-        do
-        {
-            var (writes, isLast) = StartWrites(suffix, preceding);
-            var failure = (await Task.WhenAll(writes)).OfType<Exception>().FirstOrDefault();
-            error = failure ?? error;
-            // The job's state matters more than an entry for which the ledger has no room.
-            continues = !isLast && (failure is null || LedgerDetails.IsLedgerFull(failure));
-        }
-        while (continues);
-
-        _failures = error is null ? 0 : _failures + 1;
-        return error;
-    }
-
-    /// <summary>Starts the write of the next entry that must precede the others or, if there is none, of all.</summary>
-    /// <param name="suffix">Selects one entry, or all if it is null.</param>
-    /// <param name="preceding">The preceding entries that this save has already written.</param>
-    private (List<Task<Exception?>> Writes, bool IsLast) StartWrites(string? suffix, HashSet<string> preceding)
-    {
         List<Task<Exception?>> writes = [];
         // The writes start under the lock, so that they apply in the order of the changes. Some stores batch them.
         lock (gate)
@@ -96,18 +74,17 @@ internal sealed class RecordWriter(
             foreach (var entry in getEntries().Where(entry => suffix is null || entry.Suffix == suffix))
             {
                 var key = JobState.KeyPrefix + job + entry.Suffix;
-                var isStored = entry.Value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key));
-                if (isStored || preceding.Contains(key))
+                if (entry.Value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key)))
                     continue;
 
                 _sent[key] = entry.Value;
                 writes.Add(WriteEntryAsync(key, entry));
-                if (entry.MustPrecede && preceding.Add(key))
-                    return (writes, IsLast: false);
             }
         }
 
-        return (writes, IsLast: true);
+        var error = (await Task.WhenAll(writes)).OfType<Exception>().FirstOrDefault();
+        _failures = error is null ? 0 : _failures + 1;
+        return error;
     }
 
     private async Task<Exception?> WriteOrMakeRoomAsync()
@@ -166,8 +143,4 @@ internal sealed class RecordWriter(
 /// <param name="Suffix">What follows the job's name in the key.</param>
 /// <param name="Value">The value.</param>
 /// <param name="IsFrequent">See <see cref="StoreCapabilities.WriteSeparatelyAsync"/>.</param>
-internal readonly record struct RecordEntry(string Suffix, string Value, bool IsFrequent = false)
-{
-    /// <summary>Whether the store must acknowledge the value before any later entry is written.</summary>
-    public bool MustPrecede { get; init; }
-}
+internal readonly record struct RecordEntry(string Suffix, string Value, bool IsFrequent = false);

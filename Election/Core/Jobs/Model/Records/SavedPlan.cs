@@ -86,7 +86,7 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunningRetry? RunningBackfill { get; init => field = value?.Sanitize(); }
 
-    /// <summary>It is stored apart from a retry, because an earlier release would list it.</summary>
+    /// <summary>It is stored apart from a retry, because it has no command that could show it as served.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunningRetry? RunningOwed { get; init => field = value?.Sanitize(); }
 
@@ -94,7 +94,10 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RangeProgress? RetriedRange { get; init; }
 
-    /// <summary>A cron job always has one, so that a record without it is known to be of an earlier release.</summary>
+    /// <summary>
+    /// A cron job stores it even if it is empty. Otherwise, readers would derive it with <see cref="BacklogUpgrade"/>
+    /// from keys that can be stale.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Backlog? Backlog { get; init; }
 

@@ -16,7 +16,7 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
 
     public static UnfinishedList None { get; } = new(0, []);
 
-    /// <summary>A copy of <see cref="SavedPlan.ServedRetry"/>, for an earlier release that trusts this list.</summary>
+    /// <summary>Only earlier releases set this. It applies if the plan has no backlog and no later retry.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ServedRetry { get; init; }
 

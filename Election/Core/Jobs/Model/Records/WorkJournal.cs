@@ -91,13 +91,13 @@ internal abstract class WorkJournal
 
         // The other entries may still lack this term's plan.
         await Writer.WriteChangesAsync(UnfinishedList.KeySuffix);
-        await Writer.WriteChangesAsync(BacklogCopy.KeySuffix);
         return true;
     }
 
     /// <inheritdoc cref="DropSitesAsync"/>
     private async Task<bool> CompactBacklogAsync()
     {
+        Task write;
         lock (Gate)
         {
             var backlog = Draft.Record.Backlog;
@@ -105,9 +105,11 @@ internal abstract class WorkJournal
                 return false;
 
             Draft = Draft with { Compacted = backlog };
+            // An unsaved draft may still lack this term's plan, or the plan that follows a result.
+            write = IsUnsaved ? Task.CompletedTask : Writer.WriteChangesAsync(suffix: "");
         }
 
-        await Writer.WriteChangesAsync(BacklogCopy.KeySuffix);
+        await write;
         return true;
     }
 }

@@ -192,7 +192,8 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, JobOracl
         });
         if (Leader.Attempt.Cause == RunCause.Retry && outcome != RunOutcome.Canceled)
         {
-            var (before, after) = (Leader.State, ended.Leader!.State);
+            var before = Leader.State;
+            var after = WithoutHeldCancel(ended.Leader!, outcome).State;
             Require(
                 (before.View.Outcomes.StoredVerdict, before.LastSuccess, before.LastError) ==
                 (after.View.Outcomes.StoredVerdict, after.LastSuccess, after.LastError),
@@ -200,6 +201,19 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, JobOracl
         }
 
         return ended;
+    }
+
+    /// <summary>
+    /// A resume applies a cancel to the occurrence that the pause has held back, which ends the job's failure. If that
+    /// happens when a retry ends, the retry's own effect is what it would have been in the pause.
+    /// </summary>
+    private JobTerm WithoutHeldCancel(JobTerm ended, RunOutcome outcome)
+    {
+        var control = Leader!.Plan.Control;
+        var isResumed = control.IsPaused && !Commands.IsPaused;
+        return isResumed && Commands.Cancel is not null
+            ? Leader.End(outcome, Commands with { Pause = control.Pause }, Now)
+            : ended;
     }
 
     /// <summary>Writes what has changed, and adds a crash for each incomplete subset of those writes.</summary>
@@ -213,22 +227,11 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, JobOracl
         for (var subset = 0; crashes is not null && subset < allWritten; subset++)
         {
             var written = changes.Where((_, index) => (subset & (1 << index)) != 0).ToList();
-            if (!RespectsOrder(changes, written))
-                continue;
-
             var oracle = afterCrash(written.ConvertAll(entry => entry.Key)).OnWritesLost();
             crashes.Add(Crash(oracle) with { Stored = Stored.Write(written) });
         }
 
         return this with { Leader = leader.OnSaved(), Stored = changes.Count == 0 ? Stored : Stored.Write(changes) };
-    }
-
-    /// <summary>The list and the backlog's copy come first, and nothing later is written without them.</summary>
-    private static bool RespectsOrder(
-        List<KeyValuePair<string, string>> changes, List<KeyValuePair<string, string>> written)
-    {
-        var preceding = changes.Count(entry => StoredJob.PrecedingKeys.Contains(entry.Key));
-        return changes.Take(Math.Min(preceding, written.Count)).All(written.Contains);
     }
 
     private JobWorld SetPaused(bool isPaused) => this with

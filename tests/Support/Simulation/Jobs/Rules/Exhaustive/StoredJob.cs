@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using AspireElection.Jobs;
 
@@ -9,8 +10,6 @@ internal sealed class StoredJob
     public const string Name = "job";
     public const string StateKey = JobState.KeyPrefix + Name;
     public const string RunsKey = StateKey + "/runs";
-
-    public static readonly string[] PrecedingKeys = [StateKey + "/unfinished", StateKey + "/backlog"];
 
     private const string ControlKey = StateKey + "/control";
 
@@ -54,9 +53,11 @@ internal sealed class StoredJob
         return new(entries);
     }
 
+    /// <summary>Returns the record as it would be if only earlier releases had written it.</summary>
     public StoredJob WithoutNewFields()
     {
         Dictionary<string, string> entries = new(_entries);
+        AddBacklogKeys(entries);
         // A store that was rolled back to that release has the canceled versions under a separate key.
         if (JsonNode.Parse(entries.GetValueOrDefault(StateKey, "{}"))!["plan"]?["canceledVersions"] is { } canceled)
             entries[StateKey + "/canceled"] = canceled.ToJsonString();
@@ -81,6 +82,24 @@ internal sealed class StoredJob
         obj is StoredJob other && _entries.Count == other._entries.Count && FindChanges(other._entries).Count == 0;
 
     public override int GetHashCode() => _hash;
+
+    /// <summary>Those releases write the list and the backlog's copy first, so neither is behind the plan.</summary>
+    private static void AddBacklogKeys(Dictionary<string, string> entries)
+    {
+        var record = RecordReader.Read(entries, Name);
+        if (record.Unfinished.Term > 0)
+        {
+            var list = record.Unfinished with { ServedRetry = record.ServedRetry };
+            entries[StateKey + UnfinishedList.KeySuffix] = list.ToJson();
+        }
+
+        if (record.Backlog != Backlog.None || record.Copy is not null)
+        {
+            var copy = new BacklogCopy(record.Unfinished.Term, record.Backlog, record.Unfinished.Runs.Count);
+            entries[StateKey + BacklogCopy.KeySuffix] =
+                JsonSerializer.Serialize(copy, RunRecordsJson.Default.BacklogCopy);
+        }
+    }
 
     private static void Keep(JsonNode? node, string[] fields)
     {
