@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AspireElection.Jobs;
 
 namespace AspireElection.UpgradeNode;
 
@@ -34,6 +35,9 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
         }
     }
 
+    private static RunFilter Between(string firstYear, string lastYear) =>
+        new() { From = YearlyJobs.OccurrenceIn(firstYear), Through = YearlyJobs.OccurrenceIn(lastYear) };
+
     private async Task<string?> DispatchAsync(string line)
     {
         switch (line.Split(' '))
@@ -67,12 +71,15 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
             case ["run-occurrence", var job, var year]:
                 await election.RunOccurrenceAsync(job, YearlyJobs.OccurrenceIn(year));
                 return null;
-            case ["dismiss", var job, var year]:
-                await election.DismissOccurrenceAsync(job, YearlyJobs.OccurrenceIn(year));
+            case ["retry", var job, var first, var last]:
+                await election.RetryUnfinishedRunsAsync(job, Between(first, last));
+                return null;
+            case ["dismiss", var job, var first, var last]:
+                await election.DismissUnfinishedRunsAsync(job, Between(first, last));
                 return null;
             case ["unfinished", var job]:
-                return await QueryAsync(async () => (await election.GetJobsAsync()).Single(state => state.Job == job)
-                    .UnfinishedRuns.Select(run => run.ScheduledTime!.Value.Year));
+                return await QueryAsync(async () =>
+                    await election.GetUnfinishedRunsAsync(job).Select(run => run.ScheduledTime.Year).ToListAsync());
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));
         }

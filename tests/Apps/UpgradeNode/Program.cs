@@ -39,7 +39,7 @@ internal static class Program
             NodeCache.AddTo(election, nodeId);
 
         if (args.Contains(YearlyJobs.Flag))
-            YearlyJobs.AddTo(election);
+            YearlyJobs.AddTo(election, isManual: args.Contains(YearlyJobs.ManualFlag));
 
         using var host = builder.Build();
         await host.StartAsync();

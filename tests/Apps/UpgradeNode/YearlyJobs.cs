@@ -9,15 +9,20 @@ internal static class YearlyJobs
     public const string Flag = "--yearly";
     public const string LeaderJob = "yearly";
     public const string PartitionedJob = "yearly-per-key";
-    public const string FailingJob = "yearly-failing";
     public const int FailingYear = 2001;
 
-    public static void AddTo(ElectionBuilder election)
+    /// <summary>A job whose first attempt for each occurrence fails.</summary>
+    public const string FailingJob = "yearly-failing";
+
+    /// <summary>Gives <see cref="FailingJob"/> a manual schedule.</summary>
+    public const string ManualFlag = "--yearly-manual";
+
+    public static void AddTo(ElectionBuilder election, bool isManual)
     {
         var yearly = JobSchedule.Cron("0 0 1 1 *");
         election
             .AddLeaderJob(LeaderJob, yearly, PrintRunOf(LeaderJob))
-            .AddLeaderJob(FailingJob, yearly, (_, _) => Task.FromException(new IOException("No route.")))
+            .AddLeaderJob(FailingJob, isManual ? JobSchedule.Manual : yearly, FailOnceAsync)
             .AddPartitionedJob(
                 PartitionedJob,
                 yearly,
@@ -28,6 +33,15 @@ internal static class YearlyJobs
 
     public static DateTimeOffset OccurrenceIn(string year) =>
         new(int.Parse(year, provider: null), 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private static Task FailOnceAsync(JobContext context, CancellationToken stopping)
+    {
+        if (context.Attempt == 1)
+            throw new IOException("No route.");
+
+        new NodeEvent(NodeEventKind.JobRan, FailingJob, context.Term, $"{context.ScheduledTime.Year}").Print();
+        return Task.CompletedTask;
+    }
 
     private static Func<JobContext, CancellationToken, Task> PrintRunOf(string job) => (context, _) =>
     {
