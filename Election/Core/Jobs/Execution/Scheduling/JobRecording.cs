@@ -12,14 +12,13 @@ internal static class JobRecording
         var entries = closed.Where(run => run.NeedsEntry).Select(run => Describe(draft, run, now));
         var record = entries.Aggregate(draft.Record, (earlier, entry) => earlier.WithUnstartedRun(entry));
         var backlog = plan.Backlog ?? Backlog.None;
-        if (backlog != (record.Copy?.Backlog ?? Backlog.None) || backlog != record.Backlog)
+        if (backlog != record.Backlog)
         {
             var latest = backlog.ListLatest(UnfinishedRun.Kept);
             record = record with
             {
                 Backlog = backlog,
                 Unfinished = record.Unfinished.With(latest, record.Runs, draft.Describe(now)),
-                Copy = new(draft.Term, backlog, latest.Count),
             };
         }
 
