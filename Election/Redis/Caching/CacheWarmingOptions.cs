@@ -29,7 +29,8 @@ public sealed class CacheWarmingOptions<T>
     /// <summary>
     /// The JSON contract of the value, which a trimmed application must set. It is used unchanged. The default, null,
     /// uses reflection with the web defaults, and also restores public fields, non-public setters and get-only
-    /// properties. With either, a replica uses a shared value only if it is complete and JSON has not changed it.
+    /// properties. With either, a replica uses a shared value only if the writer's type has all its members,
+    /// and JSON has not changed it.
     /// </summary>
     public JsonTypeInfo<T>? JsonTypeInfo { get; set; }
 

@@ -8,6 +8,13 @@ namespace AspireElection.UpgradeNode;
 internal static class NodeCache
 {
     public const string Flag = "--cache";
+
+    /// <summary>Reports what the replica serves, instead of what its reader without a loader does.</summary>
+    public const string ReplicaFlag = "--cache-replica";
+
+    /// <summary>Loads a value whose enum has other numbers. Such a node cannot report its value.</summary>
+    public const string RenumberedFlag = "--cache-renumbered";
+
     public const string Name = "catalog";
 
     /// <summary>A change of encoding or escaping would alter this text.</summary>
@@ -16,14 +23,37 @@ internal static class NodeCache
     /// <summary>With this period, a replica checks for a new value every second.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    public static void AddTo(ElectionBuilder election, string nodeId) =>
+    private enum Weekday { Monday, Tuesday, Wednesday, Thursday, Friday }
+
+    public static void AddTo(ElectionBuilder election, string nodeId)
+    {
+        if (HasFlag(RenumberedFlag))
+        {
+            election.AddCacheWarming(Name, Period, (_, _) => Task.FromResult(new Renumbered(nodeId, Product)));
+            return;
+        }
+
         election.AddCacheWarming(Name, Period, (_, _) => Task.FromResult(new Catalog(nodeId, Product)));
+        election.AddWarmCache<ReadCatalog>(Name);
+    }
 
     public static async Task<CacheView> ReadAsync(IServiceProvider services)
     {
-        var entry = await services.GetRequiredService<WarmCache<Catalog>>().GetEntryAsync();
-        return new(entry.Term, entry.Value);
+        if (HasFlag(ReplicaFlag))
+        {
+            var entry = await services.GetRequiredService<WarmCache<Catalog>>().GetEntryAsync();
+            return new(entry.Term, entry.Value);
+        }
+
+        var read = await services.GetRequiredService<WarmCache<ReadCatalog>>().GetEntryAsync();
+        return new(read.Term, new(read.Value.LoadedBy, read.Value.Product, read.Value.Delivery));
     }
+
+    private static bool HasFlag(string flag) => Environment.GetCommandLineArgs().Contains(flag);
+
+    private sealed record ReadCatalog(string LoadedBy, string Product, DayOfWeek Delivery);
+
+    private sealed record Renumbered(string LoadedBy, string Product, Weekday Delivery = Weekday.Friday);
 }
 
 /// <summary>A cached value with an enum, whose names are stored beside the JSON.</summary>

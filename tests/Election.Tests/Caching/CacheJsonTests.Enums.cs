@@ -13,6 +13,8 @@ public sealed partial class CacheJsonTests
 
     private enum Appended { Reader, Editor, Admin, Guest }
 
+    private enum Renamed { Reader, Author, Admin }
+
     private enum Removed { Reader, Admin }
 
     [Flags]
@@ -29,8 +31,9 @@ public sealed partial class CacheJsonTests
     {
         Misread<Role, Inserted>(Role.Editor);
         Misread<Inserted, Role>(Inserted.Admin);
-        Misread<Role, Removed>(Role.Editor);
-        Misread<Role, Removed>(Role.Admin);
+        Misread<Role, Removed>(Role.Reader);
+        Misread<Role, Renamed>(Role.Editor);
+        Misread<Role[], Inserted[]>([]);
         Misread<Access, OtherAccess>(Access.All);
         Misread<Box<Role?>[], Box<Inserted?>[]>([new(null), new(Role.Reader)]);
         Misread<Dictionary<string, HashSet<Role>>, Dictionary<string, List<Inserted>>>(new() { ["a"] = [0] });
@@ -38,6 +41,8 @@ public sealed partial class CacheJsonTests
         Misread<Memory<Role>, Memory<Inserted>>(new[] { Role.Editor });
         Misread<Box<Role>, Named<Inserted>>(new(Role.Editor));
         Misread<Wrapped<Role>, Wrapped<Inserted>>(new(new(Role.Editor)));
+        Misread<Wrapped<List<Role?[]>>, Wrapped<List<Inserted?[]>>>(new(new([[Role.Editor]])));
+        Misread<Wrapped<DayOfWeek[][]>, Wrapped<Role[][]>>(new(new([[DayOfWeek.Monday]])));
 
         static void Misread<TWriter, TReader>(TWriter value)
         {
@@ -51,11 +56,10 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
-    public void An_enum_is_used_if_the_numbers_in_the_value_have_kept_their_meaning()
+    public void An_enum_is_used_if_its_numbers_have_kept_their_meaning()
     {
         Assert.Equal(Appended.Admin, Send(Role.Admin, Json<Role>(), Json<Appended>()));
         Assert.Equal((Role)3, Send(Appended.Guest, Json<Appended>(), Json<Role>()));
-        Assert.Equal(Removed.Reader, Send(Role.Reader, Json<Role>(), Json<Removed>()));
         Assert.Equal((MoreAccess)3, Send(Access.All, Json<Access>(), Json<MoreAccess>()));
         Assert.Equal((Access)7, Send(MoreAccess.All, Json<MoreAccess>(), Json<Access>()));
         Assert.Equal(1, Send(Role.Editor, Json<Role>(), Json<int>()));
@@ -87,13 +91,13 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
-    public void Enums_stay_numbers_in_the_JSON_and_a_value_without_their_names_is_used()
+    public void Enums_stay_numbers_in_the_JSON_and_their_names_are_also_listed_for_the_previous_release()
     {
         var encoded = Json<Box<Role>>().Encode(new(Role.Editor));
-        var notes = CacheVersion.Parse("7:1:0:11:60000").Notes;
+        var version = new CacheVersion(7, 1) { Notes = encoded.Notes };
 
         Assert.Equal("""{"value":1}"""u8, encoded.Json.Span);
-        Assert.Equal(Role.Editor, Json<Box<Role>>().Parse(encoded.Json, notes).Value);
+        Assert.EndsWith(":enums=value/CacheJsonTests.Role/0=Reader,1=Editor,2=Admin", version.ToString());
     }
 
     private static TReader Send<TWriter, TReader>(TWriter value, CacheJson<TWriter> writer, CacheJson<TReader> reader)

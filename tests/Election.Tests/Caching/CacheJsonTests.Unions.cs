@@ -26,13 +26,21 @@ public sealed partial class CacheJsonTests
     [Fact]
     public void A_case_that_lacks_a_property_of_this_build_is_rejected()
     {
-        Rejected<Either<Cat>>("Cat.Lives", """{"name":"secret"}""");
-        Rejected<Either<Cat>?[]>("Cat.Lives", """[true,null,{"name":"secret"}]""");
-        Rejected<Either<Cat>?>("Cat.Lives", """{"name":"secret"}""");
-        Rejected<Either<Cat[]>>("Cat.Lives", """[{"name":"secret"}]""");
-        Rejected<Either<Either<Cat>[]>>("Cat.Lives", """[{"name":"secret"}]""");
-        Rejected<Nested>("Cat.Lives", """{"name":"secret"}""");
-        Rejected<Pet[]>("Cat.Name", """[{"name":"secret","breed":"Husky"},{"lives":9}]""");
+        var stray = new Stray("secret");
+        Uncovered<Either<Stray>, Either<Cat>>("Cat.Lives", true);
+        Uncovered<Either<Stray>?[], Either<Cat>?[]>("Cat.Lives", [true, null, stray]);
+        Uncovered<Either<Stray[]>, Either<Cat[]>>("Cat.Lives", new[] { stray });
+        Uncovered<Either<Either<Stray>[]>, Either<Either<Cat>[]>>("Cat.Lives", true);
+        Uncovered<Stray, Either<Cat>>("of Either<Cat>", stray);
+        Uncovered<Pet, Cat>("Cat.", new Dog("secret", "Husky"));
+        Uncovered<Pet, Classified<Dog, Tabby>>("Tabby.Stripes", new Cat("secret", 9));
+    }
+
+    [Fact]
+    public void A_union_is_read_by_one_whose_cases_have_other_names_and_fewer_members()
+    {
+        Assert.Equal(new Stray("Tom"), Send(new Cat("Tom", 9), Json<Either<Cat>>(), Json<Either<Stray>>()).Value);
+        Assert.Equal(new Cat("Tom", 9), Send(new Cat("Tom", 9), Json<Pet>(), Json<Classified<Dog, Cat>>()).Value);
     }
 
     [Fact]
@@ -64,17 +72,22 @@ public sealed partial class CacheJsonTests
     public void A_closed_hierarchy_is_shared_and_checked_if_it_has_discriminators()
     {
         Assert.Equal([new Parcel(2)], Shared<Shipment[]>([new Parcel(2)]));
-        Rejected<Shipment>("Parcel.Weight", """{"$type":"Parcel"}""");
+        Uncovered<Earlier.Shipment, Shipment>("Parcel.Weight", new Earlier.Parcel());
     }
 
     private union Either<T>(bool, T);
-
-    private union Nested(int[], Either<Cat>);
 
     private union Unclassified(Dog, Cat);
 
     [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
     private union Pet(Dog, Cat);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Classified<TFirst, TSecond>(TFirst, TSecond);
+
+    private sealed record Stray(string Name);
+
+    private sealed record Tabby(string Name, int Lives, int Stripes);
 
     private sealed record Dog(string Name, string Breed);
 
@@ -84,4 +97,12 @@ public sealed partial class CacheJsonTests
     private closed record Shipment;
 
     private sealed record Parcel(int Weight) : Shipment;
+
+    private static class Earlier
+    {
+        [JsonPolymorphic(InferClosedTypePolymorphism = true)]
+        public closed record Shipment;
+
+        public sealed record Parcel : Shipment;
+    }
 }

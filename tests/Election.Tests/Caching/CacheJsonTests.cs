@@ -71,13 +71,9 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
-    public void Incomplete_JSON_is_rejected_without_quoting_data()
+    public void JSON_that_cannot_be_parsed_is_rejected_without_quoting_data()
     {
-        Rejected<Dictionary<string, Rate[]>>("Rate.Price", """{"secret":[{"code":"secret"}]}""");
         Rejected<Dictionary<string, int>>("Int32", """{"secret":"secret"}""");
-        Rejected<Shape>("Circle.Radius", """{"$type":"circle"}""");
-        Rejected<Box<(int, int)?>>("Item1", """{"value":{}}""");
-        Rejected<Entity>("Entity.Id", "{}");
         Rejected<Entity>("Int32", """{"id":"secret"}""");
     }
 
@@ -100,7 +96,7 @@ public sealed partial class CacheJsonTests
         Lossy("Entity.Id", Entity.Create(1), Generated.Default.Entity);
         Lossy("comparer", new(StringComparer.InvariantCulture), Generated.Default.DictionaryStringInt32);
         Lossy("IncludeFields", (1, 2), Generated.Default.ValueTupleInt32Int32);
-        Rejected("Rate.Price", "{}", Generated.Default.Rate);
+        Uncovered("Rate.Price", new Coded("secret"), Generated.Default.Coded, Generated.Default.Rate);
     }
 
     [Fact]
@@ -114,7 +110,7 @@ public sealed partial class CacheJsonTests
         cycle.Parent = cycle;
 
         Shared(cycle, contract);
-        Rejected("Settings.Parent", """{"Parent":null}""", contract);
+        Uncovered("Settings.Parent", new Settings(), Generated.Default.Settings, contract);
     }
 
     private static CacheJson<T> Json<T>(
@@ -131,6 +127,10 @@ public sealed partial class CacheJsonTests
     {
         var encoded = Json(contract).Encode(value);
         Assert.Null(encoded.Difference);
+
+        // Parsing skips the comparison for an identical description, which would hide a type that fails it.
+        var description = new ContractDescription(contract ?? ReflectedContract.Extended<T>());
+        Assert.Null(description.FindGap(encoded.Notes.Contract!));
         return Json(contract).Parse(encoded.Json, encoded.Notes);
     }
 
@@ -142,10 +142,18 @@ public sealed partial class CacheJsonTests
         Assert.Equal(value, encoded.Served);
     }
 
-    private static void Rejected<T>(string name, string json, JsonTypeInfo<T>? contract = null)
+    private static void Uncovered<TWriter, TReader>(
+        string name, TWriter value, JsonTypeInfo<TWriter>? writer = null, JsonTypeInfo<TReader>? reader = null)
+    {
+        var error = Assert.Throws<JsonException>(() => Send(value, Json(writer), Json(reader)));
+        Assert.Contains(name, error.Message);
+        Assert.DoesNotContain("secret", error.ToString());
+    }
+
+    private static void Rejected<T>(string name, string json)
     {
         var bytes = Encoding.UTF8.GetBytes(json);
-        var error = Assert.Throws<JsonException>(() => Json(contract).Parse(bytes, JsonNotes.None));
+        var error = Assert.Throws<JsonException>(() => Json<T>().Parse(bytes, JsonNotes.None));
         Assert.Contains(name, error.Message);
         Assert.DoesNotContain("secret", error.ToString());
     }
@@ -235,6 +243,8 @@ public sealed partial class CacheJsonTests
 
     private sealed record Rate(string Code, decimal Price);
 
+    private sealed record Coded(string Code);
+
     private sealed record Box<T>(T Value);
 
     [JsonDerivedType(typeof(Circle), "circle")]
@@ -244,6 +254,7 @@ public sealed partial class CacheJsonTests
 
     [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonSerializable(typeof(Rates))]
+    [JsonSerializable(typeof(Coded))]
     [JsonSerializable(typeof(Entity))]
     [JsonSerializable(typeof(Settings))]
     [JsonSerializable(typeof((int, int)))]

@@ -335,12 +335,9 @@ public sealed class WarmCacheTests : SimulatedHostTests
         var error = await Assert.ThrowsAsync<TimeoutException>(() => PlansOf<NewRole>(renumbered).GetAsync().AsTask());
         Assert.Contains("this build cannot parse it", error.Message);
 
-        // The fetcher of release f21f3b22 knows only this mark.
         var stored = await InMemorySharedValue.Of(Test, Replica.Election, "plans", World.Clock)
-            .ReadAsync(withJson: false, CancellationToken.None);
-        var written = stored!.Version.ToString();
-        Assert.Contains("lossy", written.Split(':'));
-        Assert.Equal(stored.Version, CacheVersion.Parse(written));
+            .ReadAsync(withJson: true, CancellationToken.None);
+        Assert.Equal(stored!.Version, CacheVersion.Parse(stored.Version.ToString()));
 
         void Add(ElectionBuilder election) =>
             election.AddCacheWarming("plans", Period, (_, _) => Task.FromResult(new[] { plan, plan }));

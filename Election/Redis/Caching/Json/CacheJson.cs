@@ -14,7 +14,6 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
     private const int MaxBytes = MaxMebibytes * 1024 * 1024;
 
     private readonly TypeShapes _shapes = new();
-    private readonly SurveyRoutes _routes = new();
     private int _lastObjectCount;
 
     private JsonTypeInfo<T> Contract => field ??= cache.Options.JsonTypeInfo ?? ReflectedContract.Extended<T>();
@@ -24,6 +23,10 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
     /// <summary>The contract for a value with a field or a non-public setter that JSON does not support.</summary>
     private JsonTypeInfo<T> Fallback => cache.Options.JsonTypeInfo ?? ReflectedContract.Plain<T>();
+
+    private ContractDescription Description => field ??= new(Contract);
+
+    private ContractDescription FallbackDescription => field ??= new(Fallback);
 
     /// <exception cref="InvalidOperationException">The value is too large, or must be shared and cannot.</exception>
     public EncodedValue<T> Encode(T value)
@@ -47,7 +50,6 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
             if (cache.Options.AllowLossyJson)
                 throw new InvalidOperationException($"The cache '{cache.Name}' cannot be shared. {problem}", error);
 
-            // A release that ignores the version's mark must fail to parse the body, so that it loads for itself.
             return new("unshared"u8.ToArray(), value, problem);
         }
 
@@ -71,15 +73,16 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
     private EncodedValue<T> Verify(T value, ReadOnlyMemory<byte> json, JsonTypeInfo<T> contract)
     {
-        var survey = ValueSurvey.OfLoaded(value, contract, _routes);
-        var notes = new JsonNotes(EnumNames.Format(survey.Enums), survey.HasCaseSensitiveNodes);
+        var description = contract == Contract ? Description : FallbackDescription;
+        var hasCaseSensitiveNodes = description.HasNodes && JsonNodes.HasCaseSensitiveKeys(value, contract.Options);
+        var notes = new JsonNotes(description.Text, description.Enums, hasCaseSensitiveNodes);
         if (cache.Options.AllowLossyJson)
-            return new(json, Parse(json, notes.HasCaseSensitiveNodes), Difference: null) { Notes = notes };
+            return new(json, Parse(json, notes), Difference: null) { Notes = notes };
 
         T copy;
         try
         {
-            copy = Parse(json, notes.HasCaseSensitiveNodes);
+            copy = Parse(json, notes);
         }
         catch (JsonException error)
         {
@@ -102,29 +105,19 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
     /// <summary>Parses a value that another build may have written.</summary>
     /// <exception cref="JsonException">
-    /// The JSON is invalid or incomplete, or this build would misread an enum. The message contains no data.
+    /// The value's description does not cover this build, or the JSON is invalid. The message contains no data.
     /// </exception>
     public T Parse(ReadOnlyMemory<byte> json, JsonNotes notes)
-    {
-        var value = Parse(json, notes.HasCaseSensitiveNodes);
-        if (notes.Enums is null)
-            return value;
-
-        var misread = EnumNames.FindMisread(notes.Enums, ValueSurvey.OfParsed(value, Contract, _routes).Enums);
-        return misread is null ? value : throw new JsonException(misread);
-    }
-
-    private T Parse(ReadOnlyMemory<byte> json, bool hasCaseSensitiveNodes)
     {
         string problem;
         try
         {
-            var missing = CompletenessCheck.FindMissing(json, Contract);
-            var contract = hasCaseSensitiveNodes ? CaseSensitiveContract : Contract;
-            if (missing is null && Deserialize(json.Span, contract) is { } value)
+            var gap = FindGap(notes.Contract);
+            var contract = notes.HasCaseSensitiveNodes ? CaseSensitiveContract : Contract;
+            if (gap is null && Deserialize(json.Span, contract) is { } value)
                 return value;
 
-            problem = missing is null ? "The value is null." : $"The JSON lacks {missing}.";
+            problem = gap ?? "The value is null.";
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -133,6 +126,15 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
         }
 
         throw new JsonException(problem);
+    }
+
+    private string? FindGap(string? written)
+    {
+        // A reader without a loader has no other source while an earlier release writes the value.
+        if (written is null)
+            return cache.HasLoader ? "An earlier release has written it without a description of its type." : null;
+
+        return written == Description.Text ? null : Description.FindGap(written);
     }
 
     /// <summary>Quotes only the serializer's messages about types. Others, and the path, can contain data.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace AspireElection.Caching;
@@ -15,6 +16,22 @@ internal static class Contracts
     /// <summary>Returns null if the property's own converter writes it.</summary>
     public static JsonTypeInfo? Of(JsonPropertyInfo property, JsonTypeInfo owner) =>
         property.CustomConverter is null ? Of(property.PropertyType, owner) : null;
+
+    /// <summary>Gives an enum the property's own converter, so that its JSON can be determined.</summary>
+    public static JsonTypeInfo? WithEnumConverter(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        var type = property.PropertyType;
+        if (property.CustomConverter is not { } converter || !(Nullable.GetUnderlyingType(type) ?? type).IsEnum)
+            return Of(property, owner);
+
+        var options = new JsonSerializerOptions(owner.Options);
+        options.Converters.Insert(0, converter);
+        return DeferredSequences.OrNull(() =>
+        {
+            options.MakeReadOnly();
+            return options.GetTypeInfo(type);
+        });
+    }
 
     /// <summary>Returns the contract that writes an instance of a nullable or a polymorphic type.</summary>
     public static JsonTypeInfo? Narrow(JsonTypeInfo? declared, Type actual)

@@ -15,17 +15,46 @@ internal static class JsonNodes
     private static readonly FieldInfo? Entries = typeof(JsonObject).GetField("_dictionary", Private);
     private static readonly FieldInfo? Items = typeof(JsonArray).GetField("_list", Private);
 
-    public static bool IgnoresCase(JsonNode node) => node.Options is { PropertyNameCaseInsensitive: true };
+    private static readonly JsonConverter[] Converters =
+        [new Converter<JsonNode>(), new Converter<JsonObject>(), new Converter<JsonArray>()];
+
+    /// <summary>The serializer passes no state to a converter, but calls it on the caller's thread.</summary>
+    [ThreadStatic]
+    private static bool _hasWrittenCaseSensitiveNode;
+
+    /// <summary>Whether the keys of any node in a value are case-sensitive. It writes the value to find them.</summary>
+    public static bool HasCaseSensitiveKeys<T>(T value, JsonSerializerOptions options)
+    {
+        _hasWrittenCaseSensitiveNode = false;
+        try
+        {
+            JsonSerializer.Serialize(Stream.Null, value, WithCaseSensitiveKeys(options).GetTypeInfo<T>());
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The options lack the application's changes to its contract. The comparison still checks the nodes.
+        }
+
+        return _hasWrittenCaseSensitiveNode;
+    }
 
     /// <summary>Returns options that still match properties in any case, but not the keys of a node.</summary>
-    public static JsonSerializerOptions WithCaseSensitiveKeys(JsonSerializerOptions options) => new(options)
+    public static JsonSerializerOptions WithCaseSensitiveKeys(JsonSerializerOptions options)
     {
-        Converters = { new Converter<JsonNode>(), new Converter<JsonObject>(), new Converter<JsonArray>() },
-    };
+        // The serializer shares its metadata among options with the same instances of converters.
+        var copy = new JsonSerializerOptions(options);
+        foreach (var converter in Converters)
+            copy.Converters.Add(converter);
+
+        copy.MakeReadOnly();
+        return copy;
+    }
 
     /// <summary>Compares the texts, which unlike <see cref="JsonNode.DeepEquals"/> does not expand the copy.</summary>
     public static bool AreEqual(JsonNode loaded, JsonNode copy) => ReferenceEquals(loaded, copy) ||
         (MeanTheSame(loaded.ToJsonString(), copy.ToJsonString()) && new CaseCheck(IgnoresCase(copy)).Holds(loaded));
+
+    private static bool IgnoresCase(JsonNode node) => node.Options is { PropertyNameCaseInsensitive: true };
 
     /// <summary>The plus sign in a time or in Base64 is escaped only after it has been parsed as a string.</summary>
     private static bool MeanTheSame(string loaded, string copy) =>
@@ -105,7 +134,10 @@ internal static class JsonNodes
         public override TNode Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             JsonNode.Parse(ref reader) as TNode ?? throw new JsonException();
 
-        public override void Write(Utf8JsonWriter writer, TNode value, JsonSerializerOptions options) =>
+        public override void Write(Utf8JsonWriter writer, TNode value, JsonSerializerOptions options)
+        {
+            _hasWrittenCaseSensitiveNode |= value is not JsonValue && !IgnoresCase(value);
             value.WriteTo(writer, options);
+        }
     }
 }

@@ -67,6 +67,20 @@ internal static class Members
             ? ignore.Condition
             : null;
 
+    /// <summary>Whether JSON has the property under its name, unless it omits its value.</summary>
+    public static bool IsWritten(JsonPropertyInfo property)
+    {
+        var member = property.AttributeProvider;
+        var condition = IgnoreCondition(member);
+        if (property.Get is null || property.IsExtensionData || condition == JsonIgnoreCondition.WhenWriting)
+            return false;
+
+        var options = property.Options;
+        var ignoresReadOnly = member is FieldInfo ? options.IgnoreReadOnlyFields : options.IgnoreReadOnlyProperties;
+        var isPlainReadOnly = property.Set is null && condition is null && !IsCollection(property.PropertyType);
+        return !(ignoresReadOnly && isPlainReadOnly);
+    }
+
     /// <summary>Whether parsing assigns the property.</summary>
     public static bool IsAssigned(JsonPropertyInfo property) =>
         property.Set is not null || property.AssociatedParameter is not null;

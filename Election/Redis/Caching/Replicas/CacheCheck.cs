@@ -24,7 +24,7 @@ internal sealed class CacheCheck<T>(CacheContext<T> cache, CacheFetcher<T> fetch
     /// <summary>Never throws. Concurrent callers share one check.</summary>
     public Task<CheckResult> RunAsync() => _check.JoinAsync(CheckAsync);
 
-    /// <summary>Only the leader's own build can replace a value that is incomplete for it.</summary>
+    /// <summary>Only the leader's own build can replace a value whose description does not cover it.</summary>
     public bool NeedsRun(FetchResult value) => cache.Definition.HasLoader && !cache.Job.IsExcluded && value switch
     {
         { State: SharedValueState.Missing } => true,

@@ -41,7 +41,7 @@ internal sealed class CacheWriter<T>(
             LoadedAt = loadedAt,
             ExpiresAt = loadedAt + cache.Definition.MaxAge.ToTicksOf(cache.Clock),
         });
-        cache.Shared.Publish(version.ToString());
+        cache.Shared.Publish((version with { Notes = JsonNotes.None }).ToString());
         LogFirstLoad(run.Term.Token, encoded.Json.Length, cache.Clock.GetElapsedTime(startedAt, loadedAt));
     }
 

@@ -8,7 +8,7 @@ internal enum SharedValueState
     /// <summary>There is no value, or it is too old, or older than the replica's copy.</summary>
     Missing,
 
-    /// <summary>The value is lossy, or incomplete for this build.</summary>
+    /// <summary>The value is lossy, or its description does not cover this build.</summary>
     Unusable,
     Unavailable,
 }

@@ -14,6 +14,7 @@ internal sealed record CacheVersion(long Term, long Write)
     private const string RepeatsMark = "repeats";
     private const string CaseMark = "case";
     private const string DifferencePrefix = "difference=";
+    private const string ContractPrefix = "contract=";
     private const string EnumsPrefix = "enums=";
 
     /// <summary>Precedes every write.</summary>
@@ -31,15 +32,13 @@ internal sealed record CacheVersion(long Term, long Write)
     /// <summary>Whether the JSON lacks something that the loader returned.</summary>
     public bool IsLossy { get; init; }
 
-    /// <summary>
-    /// Whether the JSON has all the data, and only turns one instance into several. Such a value is also marked as
-    /// lossy, so that a release that ignores this mark loads for itself.
-    /// </summary>
+    /// <summary>Whether a lossy value's JSON has all the data, and only turns one instance into several.</summary>
     public bool OnlyRepeatsInstance { get; init; }
 
     /// <summary>What the JSON lacks, for the error of a replica that cannot load for itself.</summary>
     public string? Difference { get; init; }
 
+    /// <summary>Complete only if the version was read together with the JSON.</summary>
     public JsonNotes Notes { get; init; } = JsonNotes.None;
 
     public static CacheVersion Parse(string text)
@@ -53,7 +52,7 @@ internal sealed record CacheVersion(long Term, long Write)
             IsLossy = fields.Contains(LossyMark),
             OnlyRepeatsInstance = fields.Contains(RepeatsMark),
             Difference = After(DifferencePrefix) is { } escaped ? Uri.UnescapeDataString(escaped) : null,
-            Notes = new(After(EnumsPrefix), fields.Contains(CaseMark)),
+            Notes = new(After(ContractPrefix), After(EnumsPrefix), fields.Contains(CaseMark)),
         };
 
         string? After(string prefix) =>
@@ -79,6 +78,9 @@ internal sealed record CacheVersion(long Term, long Write)
             OnlyRepeatsInstance ? RepeatsMark : null,
             Difference is null ? null : DifferencePrefix + Uri.EscapeDataString(Difference),
             Notes.HasCaseSensitiveNodes ? CaseMark : null,
+
+            // These can be long, and only parsing needs them. ReadCache.lua omits them from a check.
+            Notes.Contract is null ? null : ContractPrefix + Notes.Contract,
             Notes.Enums is null ? null : EnumsPrefix + Notes.Enums,
         ];
         return string.Join(':', fields.OfType<string>());

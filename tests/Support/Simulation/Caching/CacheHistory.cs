@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using AspireElection.Caching;
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
@@ -39,7 +40,11 @@ internal sealed class CacheHistory
         _redis = new(world.Clock, _random);
     }
 
-    private enum Build { Original, WithNewProperty, Lossy }
+    private enum Build { Original, WithNewProperty, WithOmissibleProperty, WithInsertedMember, Lossy }
+
+    private enum Tax { Net, Gross }
+
+    private enum NewTax { Exempt, Net, Gross }
 
     private DateTimeOffset Now => _world.Clock.GetUtcNow();
 
@@ -85,7 +90,7 @@ internal sealed class CacheHistory
                 _calls.Add(TolerateOutageAsync(ReadAsync(member)));
                 break;
             case 7:
-                await ReplaceAsync(member, (Build)_random.Next(3));
+                await ReplaceAsync(member, (Build)_random.Next(Enum.GetValues<Build>().Length));
                 break;
             case 8:
                 _causesOfLoads++;
@@ -196,7 +201,9 @@ internal sealed class CacheHistory
 
     private Task StartAsync(Build build) => build switch
     {
-        Build.Original => StartAsync(build, revision => new Prices(revision, Now)),
+        Build.Original => StartAsync(build, revision => new PricesAt<Tax>(revision, Now, Tax.Gross)),
+        Build.WithInsertedMember => StartAsync(build, revision => new PricesAt<NewTax>(revision, Now, NewTax.Gross)),
+        Build.WithOmissibleProperty => StartAsync(build, revision => new PricesWithNote(revision, Now, "final")),
         Build.WithNewProperty => StartAsync(build, revision => new PricesInCurrency(revision, Now, "EUR")),
         _ => StartAsync(
             build, revision => new PricesByName(revision, Now, new(StringComparer.OrdinalIgnoreCase) { ["Tea"] = 1 })),
@@ -242,6 +249,20 @@ internal sealed class CacheHistory
         : Prices(Revision, LoadedAt)
     {
         public override bool IsComplete() => Currency == "EUR";
+    }
+
+    private sealed record PricesAt<TTax>(int Revision, DateTimeOffset LoadedAt, TTax Tax) : Prices(Revision, LoadedAt)
+    {
+        public override bool IsComplete() => $"{Tax}" == "Gross";
+    }
+
+    private sealed record PricesWithNote(
+        int Revision,
+        DateTimeOffset LoadedAt,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Note)
+        : Prices(Revision, LoadedAt)
+    {
+        public override bool IsComplete() => Note == "final";
     }
 
     private sealed record PricesByName(int Revision, DateTimeOffset LoadedAt, Dictionary<string, int>? ByName)

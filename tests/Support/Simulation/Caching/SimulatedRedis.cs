@@ -54,7 +54,9 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
 
         var stored = await _value.ReadAsync(withJson, cancellationToken);
         await TravelAsync();
-        return stored;
+        return withJson || stored is null
+            ? stored
+            : stored with { Version = stored.Version with { Notes = JsonNotes.None } };
     }
 
     public async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)

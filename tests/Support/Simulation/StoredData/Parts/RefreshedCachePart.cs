@@ -9,12 +9,18 @@ internal sealed class RefreshedCachePart : FixturePart
 {
     private const string Name = "prices";
 
-    public override void Add(FixtureNode node, ElectionBuilder election) =>
+    private bool _isDescribed;
+
+    public override void Add(FixtureNode node, ElectionBuilder election)
+    {
         election.AddCacheWarming(Name, CachePart.Period, (_, _) =>
         {
             node.AddRun(Name);
             return Task.FromResult(new Prices(node.Id, node.Runs.Count(run => run == Name)));
         });
+        if (node is { Id: FixtureNode.Current, IsStandby: true })
+            election.AddWarmCache<PricesView>(Name);
+    }
 
     public override async Task RecordAsync(FixtureNode leader)
     {
@@ -23,8 +29,18 @@ internal sealed class RefreshedCachePart : FixturePart
         await leader.UntilRunsAsync(Name, 2);
     }
 
-    public override async Task CheckStoredAsync(FixtureNode standby, FixtureHeader recorded) =>
-        Assert.Equal(new Prices(FixtureNode.Earlier, Load: 2), await CacheOf(standby).GetAsync());
+    public override async Task CheckStoredAsync(FixtureNode standby, FixtureHeader recorded)
+    {
+        var stored = await standby.Services.GetRequiredService<WarmCache<PricesView>>().GetAsync();
+        Assert.Equal(new(FixtureNode.Earlier, Load: 2), stored);
+
+        // A replica loads for itself if the release has stored no description.
+        var entry = await CacheOf(standby).GetEntryAsync();
+        _isDescribed = entry.Term != 0;
+        Assert.Equal(_isDescribed ? FixtureNode.Earlier : FixtureNode.Current, entry.Value.LoadedBy);
+    }
+
+    public override IEnumerable<string> GetPendingRuns(FixtureHeader recorded) => _isDescribed ? [] : [Name];
 
     public override async Task CheckNewCommandsAsync(FixtureNode leader) =>
         Assert.Equal(FixtureNode.Current, (await CacheOf(leader).RefreshAsync()).LoadedBy);
@@ -32,4 +48,7 @@ internal sealed class RefreshedCachePart : FixturePart
     private static WarmCache<Prices> CacheOf(FixtureNode node) => node.Services.GetRequiredService<WarmCache<Prices>>();
 
     private sealed record Prices(string LoadedBy, int Load);
+
+    /// <summary>The type of a reader without a loader.</summary>
+    private sealed record PricesView(string LoadedBy, int Load);
 }
