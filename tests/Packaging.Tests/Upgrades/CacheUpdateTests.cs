@@ -13,7 +13,8 @@ public sealed class CacheUpdateTests
         await using var cluster = new MixedCluster("redis", hasCache: true);
         await cluster.StartAsync(earlier, count: 0);
         var old = cluster.Start(earlier, NodeCache.ReplicaFlag);
-        var term = await cluster.UntilBalancedAsync();
+        await cluster.UntilAsync("the first node leads", () => cluster.Journal.Leader is not null);
+        var term = cluster.Journal.Leader!;
         await UntilServesAsync(cluster, old, term.Token, loadedBy: old);
         var current = cluster.Start(NodeBuild.Current, NodeCache.ReplicaFlag);
         await UntilServesAsync(cluster, current, token: 0, loadedBy: current);
@@ -35,7 +36,7 @@ public sealed class CacheUpdateTests
         await using var cluster = new MixedCluster("redis", hasCache: true);
         await cluster.StartAsync(earlier, count: 0);
         cluster.Start(NodeBuild.Current, NodeCache.RenumberedFlag);
-        await cluster.UntilBalancedAsync();
+        await cluster.UntilAsync("the first node leads", () => cluster.Journal.Leader is not null);
         await cluster.UntilAllReadAsync(NodeCache.Name, "the cache is loaded", job => job.SucceededTerms.Length > 0);
 
         var old = cluster.Start(earlier, NodeCache.ReplicaFlag);

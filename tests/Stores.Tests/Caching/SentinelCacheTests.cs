@@ -44,7 +44,8 @@ public sealed class SentinelCacheTests : RespServerTests
         await Until(async () => await cache.GetAsync() == "new", "the replica serves its own write");
         node.Standby = true;
         await Until(() => !node.IsLeader, "the node stops loading");
-        var laterVersion = $"{long.MaxValue}:1:{long.MaxValue}";
+        var description = new ContractDescription(ReflectedContract.Extended<string>()).Text;
+        var laterVersion = $"{long.MaxValue}:1:{long.MaxValue}:contract={description}";
         await redis.Primary.SendAsync($"MSET {ValueKey} \"newer\" {ValueKey}:version {laterVersion}");
 
         await Until(
