@@ -76,6 +76,13 @@ public sealed partial class CacheJsonTests
     }
 
     [Fact]
+    public void An_omitted_default_is_not_read_as_another_member_although_JSON_has_names()
+    {
+        Assert.Equal(Appended.Reader, Send(new(Role.Reader), Json<Sparse<Role>>(), Json<Sparse<Appended>>()).Value);
+        Uncovered<Sparse<Role>, Sparse<Inserted>>("if it is Reader", new(Role.Reader));
+    }
+
+    [Fact]
     public void Enums_under_the_same_property_name_are_checked_separately()
     {
         Shared((new Named<Role>(Role.Editor), new Box<Inserted>(Inserted.Reader), new Box<Removed>(Removed.Admin)));
@@ -109,6 +116,11 @@ public sealed partial class CacheJsonTests
     }
 
     private sealed record Named<T>([property: JsonConverter(typeof(JsonStringEnumConverter))] T Value);
+
+    private sealed record Sparse<T>(
+        [property: JsonConverter(typeof(JsonStringEnumConverter))]
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        T Value);
 
     private sealed record Coded<T>([property: JsonConverter(typeof(EnumConverters))] T Value);
 

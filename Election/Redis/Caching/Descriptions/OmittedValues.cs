@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace AspireElection.Caching;
 
 /// <summary>
-/// Determines what an absent property of one type means: <c>null</c>, the <c>default</c> of a value type, or neither.
+/// Names the value that a property of one type has if JSON lacks it: <c>null</c>, <c>default</c> or an enum's member.
 /// A reader with an initializer would otherwise serve that in place of the value that the writer has omitted.
 /// </summary>
 internal sealed class OmittedValues(JsonTypeInfo contract)
@@ -30,10 +30,15 @@ internal sealed class OmittedValues(JsonTypeInfo contract)
     public string? FindWhenAbsent(JsonPropertyInfo property)
     {
         var initial = Members.HoldsData(property, contract) ? ReadInitial(property) : null;
-        if (IsNullable(property.PropertyType))
+        var type = property.PropertyType;
+        if (IsNullable(type))
             return initial is null ? "null" : null;
 
-        return initial?.Equals(RuntimeHelpers.GetUninitializedObject(initial.GetType())) == false ? null : "default";
+        if (initial is not null && !initial.Equals(RuntimeHelpers.GetUninitializedObject(initial.GetType())))
+            return null;
+
+        // An enum that is written by name may be renumbered, which can make another member its default.
+        return type.IsEnum ? Enum.ToObject(type, 0).ToString() : "default";
     }
 
     private static bool IsNullable(Type type) => !type.IsValueType || Nullable.GetUnderlyingType(type) is not null;
