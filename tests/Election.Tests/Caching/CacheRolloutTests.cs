@@ -2,7 +2,6 @@ using System.Text.Json.Serialization;
 using AspireElection.Caching;
 using AspireElection.Hosting;
 using AspireElection.Tests.Hosting;
-using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Caching;
