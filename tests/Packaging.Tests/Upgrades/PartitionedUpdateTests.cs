@@ -112,7 +112,7 @@ public sealed class PartitionedUpdateTests
         await AssertCacheIsSharedAsync(cluster, term);
     }
 
-    /// <summary>A node that had to load for itself would serve its own ID, without a term.</summary>
+    /// <summary>Each node's reader without a loader must serve the leader's value.</summary>
     private static async Task AssertCacheIsSharedAsync(MixedCluster cluster, NodeEvent term)
     {
         if (cluster.HasCache)

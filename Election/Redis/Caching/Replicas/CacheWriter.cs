@@ -31,8 +31,8 @@ internal sealed class CacheWriter<T>(
             Notes = encoded.Notes,
         };
 
-        // A loader that swallows its cancellation may have returned only a part of the data.
-        cancellationToken.ThrowIfCancellationRequested();
+        // A loader that swallows a cancellation may have returned only a part of the data.
+        run.State.ThrowIfCanceled();
         await WriteAsync(run.Term, new(version, version.Lifetime, encoded.Json), cancellationToken);
         cache.Copy.Offer(new(encoded.Served)
         {

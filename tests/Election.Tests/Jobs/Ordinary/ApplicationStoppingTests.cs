@@ -1,6 +1,9 @@
+using AspireElection.Caching;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.Caching;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -54,6 +57,33 @@ public sealed class ApplicationStoppingTests
         void Add(ElectionBuilder election) =>
             election.AddPartitionedJob("import", Once, 1, (context, _) => ImportAsync(deployment, context));
     });
+
+    [Fact]
+    public void What_a_cache_loader_returns_when_it_leaves_on_the_token_is_not_shared() =>
+        Deployment.Run(async deployment =>
+        {
+            var redis = new SimulatedRedis(SimulatedWorld.Running!.Clock, new Random(1));
+            var old = await deployment.StartAsync(Add);
+            var next = await deployment.StartAsync(Add);
+            var read = next.Host.Services.GetRequiredService<WarmCache<string>>().GetAsync().AsTask();
+
+            await StopSlowlyAsync(deployment, old);
+
+            Assert.Equal("all rows", await read);
+
+            void Add(ElectionBuilder election)
+            {
+                election.Services.AddSingleton<ISharedValue>(redis);
+                election.AddCacheWarming("catalog", TimeSpan.FromMinutes(10), LoadAsync);
+            }
+
+            async Task<string> LoadAsync(IServiceProvider services, CancellationToken token)
+            {
+                var stopping = LifetimeOf(services).ApplicationStopping;
+                await Task.WhenAny(deployment.DelayAsync(2, stopping));
+                return stopping.IsCancellationRequested ? "some rows" : "all rows";
+            }
+        });
 
     [Fact]
     public void A_host_that_never_stops_starts_no_run_and_leaves_its_jobs_to_another_node() =>
