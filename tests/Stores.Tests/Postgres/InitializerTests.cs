@@ -162,7 +162,8 @@ public sealed class InitializerTests(PostgresServer server) : PostgresFacts(serv
         }
     }
 
-    private Task CreateSchemasAsync() => Server.QueryAsync($"CREATE SCHEMA {_name}; CREATE SCHEMA {LoginSchema}");
+    private async Task CreateSchemasAsync() =>
+        await Server.QueryAsync($"CREATE SCHEMA {_name}; CREATE SCHEMA {LoginSchema}");
 
     private PostgresStore CreateStore(NpgsqlDataSource source, string? schema = null) =>
         DisposeAfterTest(new PostgresStore(source, Clock) { Schema = schema });
