@@ -59,17 +59,21 @@ public sealed class JobClassScheduleTests : SimulatedHostTests
     });
 
     [Fact]
-    public void A_property_that_keeps_throwing_keeps_the_schedule_and_creates_no_instances() => Run(async () =>
+    public void A_property_that_throws_is_read_again_after_growing_delays() => Run(async () =>
     {
         await using var replica = await LeadAsync();
+        var created = _probe.Created;
 
         _probe.InProperty = () => JobSchedule.Cron("typo");
         replica.Reload();
-        await World.DelayAsync(SeveralReads);
-        var created = _probe.Created;
-
-        Assert.Equal(("0 3 1 7 * UTC", created), (await ReadScheduleAsync(replica), _probe.Created));
+        await World.DelayAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal("0 3 1 7 * UTC", await ReadScheduleAsync(replica));
+        Assert.InRange(_probe.Created - created, 2, 10);
         Assert.Single(replica.Log, line => line.Contains("could not be read", StringComparison.Ordinal));
+
+        _probe.InProperty = () => JobSchedule.Cron("0 4 1 7 *");
+        await World.DelayAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal("0 4 1 7 * UTC", await ReadScheduleAsync(replica));
     });
 
     [Theory]

@@ -22,7 +22,7 @@ internal static class EnvironmentPrecedence
         return StringComparer.OrdinalIgnoreCase.Compare(first.Environment, second.Environment) < 0;
     }
 
-    /// <summary>Production yields only on evidence, and a term without a name may be one of its own.</summary>
+    /// <summary>Production yields only on evidence, and it may have led in a term that has no name.</summary>
     private static bool BelongsToProduction(IReadOnlyList<NamedTerm> terms) =>
         terms.Count == 0 || terms.Any(term => term.Name is null or { IsProduction: true });
 

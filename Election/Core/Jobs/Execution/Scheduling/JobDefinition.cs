@@ -23,6 +23,8 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     private volatile JobSchedule? _effective;
     private volatile JobRetry _policy = job.Retry ?? JobRetry.Default;
     private string? _error;
+    private int _failedReads;
+    private long _retryReadAt = long.MaxValue;
     private long _nextMissWarningAt = long.MinValue;
 
     public ILeaderJob Job => job;
@@ -82,7 +84,7 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
         if (clock.GetTimestamp() < PollAt)
             return false;
         PollAt = clock.After(PollInterval);
-        if (job is IReloadableJob reloadable && !reloadable.TakeOutdated())
+        if (job is IReloadableJob reloadable && !reloadable.TakeOutdated() && clock.GetTimestamp() < _retryReadAt)
             return false;
 
         var previous = Schedule;
@@ -91,13 +93,18 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
             // A schedule that differs on each read, such as one with a random version, is not a change.
             if (await ReloadAsync() is var own && (own == _own || own == await ReloadAsync()))
                 Adopt(own, null);
-            (_policy, _error) = (job.Retry ?? JobRetry.Default, null);
+            _policy = job.Retry ?? JobRetry.Default;
+            _error = null;
+            _failedReads = 0;
+            _retryReadAt = long.MaxValue;
         }
         catch (Exception exception)
         {
             if (_error != exception.Message)
                 JobLog.InvalidSchedule(logger, Name, election, ScheduleText, exception);
             _error = exception.Message;
+            // A dependency may be unavailable, and nothing signals when it is back.
+            _retryReadAt = clock.After(JobRetry.Default.GetDelay(++_failedReads));
         }
 
         return Schedule != previous;
