@@ -19,9 +19,15 @@ if (provider == "MariaDb")
 }
 else
 {
-    builder.Services.AddPooledDbContextFactory<ShopContext>(options => _ = provider == "Sqlite"
-        ? options.UseSqlite(connectionString)
-        : options.UseNpgsql(connectionString, npgsql => npgsql.EnableRetryOnFailure()));
+    builder.Services.AddPooledDbContextFactory<ShopContext>(options =>
+    {
+        if (builder.Configuration["HANG_IN_MIGRATION"] is not null)
+            options.AddInterceptors(new HangingMigration());
+
+        _ = provider == "Sqlite"
+            ? options.UseSqlite(connectionString)
+            : options.UseNpgsql(connectionString, npgsql => npgsql.EnableRetryOnFailure());
+    });
     builder.AddElection("shop").UseDbContext<ShopContext>().AddMigrations<ShopContext>()
         .AddHostedService<ContextOrderWriter>();
 }

@@ -43,14 +43,6 @@ internal sealed class CreateOrders : Migration
 [DbContext(typeof(ShopContext)), Migration("20260201000000_Note")]
 internal sealed class AddNote : Migration
 {
-    protected override void Up(MigrationBuilder migrationBuilder)
-    {
-        if (Environment.GetEnvironmentVariable("HANG_IN_MIGRATION") is not null)
-        {
-            Console.WriteLine("hanging in a migration");
-            Thread.Sleep(TimeSpan.FromMinutes(5));
-        }
-
+    protected override void Up(MigrationBuilder migrationBuilder) =>
         migrationBuilder.AddColumn<string>("note", "orders", nullable: true);
-    }
 }
