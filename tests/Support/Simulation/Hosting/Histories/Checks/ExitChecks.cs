@@ -98,11 +98,10 @@ internal sealed class ExitChecks(Deployment deployment)
     private void CheckExitCode(HostProcess process, StopRequest stop)
     {
         var isFailure = stop.Cause is StopCause.Library or StopCause.ServiceCall;
-        var isSignalInWait = stop is
-        {
-            Cause: StopCause.Signal,
-            Phase: MainPhase.WaitingBeforeStart or MainPhase.Starting or MainPhase.WaitingAfterStart,
-        };
+        // A signal that lets the start complete has arrived after the migrations, and so before any later wait.
+        var wasWaiting = stop.Phase is MainPhase.WaitingBeforeStart or MainPhase.WaitingAfterStart ||
+            (stop.Phase == MainPhase.Starting && process.WasStartInterrupted);
+        var isSignalInWait = stop.Cause == StopCause.Signal && wasWaiting;
         // A program whose start or explicit wait is interrupted has not done its work.
         var isRight = (process.WasWaitInterrupted || process.WasStartInterrupted) switch
         {
