@@ -229,7 +229,9 @@ internal sealed partial class Migrator
             {
                 await using var steps = new StepSequence(_job, request, _types, Context);
                 var term = new TermContext(Work, held) { Code = code };
-                return await new MigrationRun(Slot, term, _store.Record!).RunAsync(steps);
+                var result = await new MigrationRun(Slot, term, _store.Record!).RunAsync(steps);
+                HasFinishedAndStoppedHost = result.Outcome == RunOutcome.Done && steps.HasStoppedHost;
+                return result;
             });
         }
         catch (Exception exception)

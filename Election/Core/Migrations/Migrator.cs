@@ -74,6 +74,9 @@ internal sealed partial class Migrator
     /// <inheritdoc cref="MigrationDecision.IsVerified"/>
     public bool IsVerified => _verified.Task.IsCompleted;
 
+    /// <summary>Whether the last step has stopped its host, so that the stop has interrupted nothing.</summary>
+    public bool HasFinishedAndStoppedHost { get; private set; }
+
     /// <summary>Whether the process has what it needs. A leader and a waiting caller check the database.</summary>
     public bool IsReady => _mustVerify ? IsVerified : !IsPending;
 

@@ -43,7 +43,7 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         var broken = Start("broken", "broken");
         await UntilPrintedAsync(broken, "the last attempt failed and will be retried");
         await UntilWorkingAsync("update");
-        await StopAsync(broken);
+        await StopAsync(broken, exitCode: 143);
         Assert.DoesNotContain(broken.Output, line => line.Contains("Application started", StringComparison.Ordinal));
 
         var slow = Start("slow", "slow");
@@ -53,7 +53,7 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
             _processes.GetOutput,
             Limit);
         await UntilWorkingAsync("update");
-        await StopAsync(slow);
+        await StopAsync(slow, exitCode: 143);
         Assert.DoesNotContain(slow.Output, line => line.Contains("Application started", StringComparison.Ordinal));
         Assert.Equal(0, await CountSleepingSessionsAsync());
         Assert.Equal("interrupted", (await MigrationsAsync()).LastRuns[^1].Outcome);
@@ -79,10 +79,10 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
             (await JobState.ReadAllAsync(store, "shop", default)).Single(job => job.Job == "migrations");
     }
 
-    private static async Task StopAsync(WorkerProcess process)
+    private static async Task StopAsync(WorkerProcess process, int exitCode = 0)
     {
         process.Stop();
-        Assert.Equal(0, await process.WaitForExitAsync());
+        Assert.Equal(exitCode, await process.WaitForExitAsync());
     }
 
     private async Task<WorkerProcess> StartAndWaitUntilReadyAsync(string build, string node)

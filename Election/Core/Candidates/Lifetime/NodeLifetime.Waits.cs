@@ -37,7 +37,7 @@ internal sealed partial class NodeLifetime
 
             // A caller can recognize the cancellation of a token that it has passed.
             var cause = cancellationToken.IsCancellationRequested ? cancellationToken : Host.ApplicationStopping;
-            throw Interrupt(cause);
+            throw Interrupt(isWorkDone: false, cause);
         }
     }
 
@@ -54,14 +54,14 @@ internal sealed partial class NodeLifetime
     }
 
     /// <summary>Returns the exception with which a wait ends because the application is stopping.</summary>
-    public OperationCanceledException Interrupt(CancellationToken cancellationToken)
+    public OperationCanceledException Interrupt(bool isWorkDone, CancellationToken cancellationToken)
     {
         // After the start, catching the exception is a part of a regular shutdown, as in a hosted service.
-        if (Host.IsPending)
+        if (Host.IsPending && !isWorkDone)
             SetInterruptedCode();
 
         Context.Runtime.Process.HandleCrash(OnCrashAsync);
-        return new InterruptedException(cancellationToken);
+        return new InterruptedException(isWorkDone, cancellationToken);
     }
 
     /// <summary>Lets a signal end a wait and choose the exit code, until the result is disposed.</summary>
@@ -134,7 +134,9 @@ internal sealed partial class NodeLifetime
         if (!Host.Disposed.IsCompleted)
             await Task.WhenAny(Host.ShutDownAsync!());
 
-        SetInterruptedCode();
+        if (cause is not InterruptedException { IsWorkDone: true })
+            SetInterruptedCode();
+
         Context.Runtime.Process.Exit();
     }
 
@@ -147,9 +149,11 @@ internal sealed partial class NodeLifetime
             Context.Runtime.Process.ExitCode = signalExitCode;
     }
 
-    private sealed class InterruptedException(CancellationToken cancellationToken)
+    private sealed class InterruptedException(bool isWorkDone, CancellationToken cancellationToken)
         : OperationCanceledException("The application was stopped while it was waiting.", cancellationToken)
     {
+        public bool IsWorkDone => isWorkDone;
+
         /// <summary>The host logs the exception that ends its start, and an ordinary stop is no defect.</summary>
         public override string? StackTrace => null;
     }

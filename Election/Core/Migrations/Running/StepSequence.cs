@@ -20,6 +20,8 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
     private volatile bool _mayFinishStep;
     private volatile bool _hasStoppedHost;
 
+    public bool HasStoppedHost => _hasStoppedHost;
+
     private TimeSpan TimeToFinish => node.Host.ShutdownLimit / 4 < MaxStopTime
         ? node.Host.ShutdownLimit * 0.75
         : node.Host.ShutdownLimit - MaxStopTime;

@@ -93,6 +93,28 @@ public sealed class StoppedServiceTests : ExitTests
             Assert.Equal(1, Environment.ExitCode);
         });
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_step_that_stops_its_host_fails_the_process_unless_it_is_the_last(bool isLast, int exitCode) =>
+        RunNodes(async () =>
+        {
+            var replica = Build("a", election =>
+            {
+                election.AddMigrations<IHostApplicationLifetime>((lifetime, _) =>
+                {
+                    lifetime.StopApplication();
+                    return Task.CompletedTask;
+                });
+                if (!isLast)
+                    election.AddStep(() => { });
+            });
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(replica.StartAsync);
+
+            Assert.Equal(exitCode, Environment.ExitCode);
+        });
+
     private void AddServiceThatStopsApplication(ElectionBuilder election) =>
         election.AddHostedService(services => new Worker(async token =>
         {
