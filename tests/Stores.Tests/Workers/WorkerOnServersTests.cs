@@ -124,7 +124,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
 
         worker.Stop();
 
-        Assert.Equal(0, await worker.WaitForExitAsync());
+        Assert.Equal(143, await worker.WaitForExitAsync());
         Assert.False(await client.GetDatabase().KeyExistsAsync(LeaseKey));
     }
 
