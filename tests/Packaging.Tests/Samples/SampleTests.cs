@@ -16,11 +16,13 @@ public sealed class SampleTests
         await postgres.StartAsync();
         await using var worker = Start("NightlyJob", $"ConnectionStrings__shop={postgres.ConnectionString}");
         await using var database = NpgsqlDataSource.Create(postgres.ConnectionString);
-        await UntilAsync(worker, "the table exists", async () =>
-        {
-            await using var found = database.CreateCommand("SELECT to_regclass('reports')::text");
-            return await found.ExecuteScalarAsync() is "reports";
-        });
+        await UntilAsync(
+            worker,
+            "the host has started",
+            () => Task.FromResult(worker.Output.Any(l => l.Contains("Application started", StringComparison.Ordinal))));
+
+        await using var found = database.CreateCommand("SELECT to_regclass('reports')::text");
+        Assert.Equal("reports", await found.ExecuteScalarAsync());
         await StopAsync(worker);
     }
 

@@ -96,7 +96,7 @@ public sealed class StoppedServiceTests : ExitTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public void A_step_that_stops_its_host_fails_the_process_only_if_that_interrupts_another(bool isLast, int exitCode) =>
+    public void A_step_that_stops_its_host_fails_the_process_only_if_it_interrupts_one(bool isLast, int exitCode) =>
         RunNodes(async () =>
         {
             var replica = Build("a", election =>

@@ -1,6 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Histories;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -80,7 +81,7 @@ public sealed class OrdinaryWorkTests
             election.Services.AddSingleton(work);
             _ = kind switch
             {
-                "service" => election.AddHostedService<QueueReader>("import"),
+                "service" => election.AddHostedService<QueueReader>(Declarations.EndsItsWork, "import"),
                 "tenant service" => election.AddPartitionedService<QueueReader>(1, options => options.Name = "import"),
                 "tenant job" => election.AddPartitionedJob("import", schedule, 1, (_, t) => work(t), retry: retry),
                 _ => election.AddLeaderJob("import", schedule, (_, token) => work(token), retry),
