@@ -17,7 +17,10 @@ internal sealed class CachePart : FixturePart
     {
         election.AddCacheWarming(Name, Period, (_, _) =>
         {
-            node.AddRun(Name);
+            // Without a description, a node can load for itself before it leads, and then again as the leader.
+            if (_isDescribed || node.Id != FixtureNode.Current)
+                node.AddRun(Name);
+
             return Task.FromResult(new Catalog(node.Id, FixtureNode.Text));
         });
         if (node is { Id: FixtureNode.Current, IsStandby: true })
@@ -38,7 +41,9 @@ internal sealed class CachePart : FixturePart
         Assert.Equal(new(_isDescribed ? FixtureNode.Earlier : FixtureNode.Current, FixtureNode.Text), entry.Value);
     }
 
-    public override IEnumerable<string> GetPendingRuns(FixtureHeader recorded) => _isDescribed ? [] : [Name];
+    public override Task CheckLeaderAsync(FixtureNode leader, FixtureHeader recorded) => leader.UntilAsync(
+        "the leader has replaced a value without a description",
+        async () => _isDescribed || (await CacheOf(leader).GetEntryAsync()).Term == leader.Term.Token);
 
     public override async Task CheckNewCommandsAsync(FixtureNode leader) =>
         Assert.Equal(FixtureNode.Current, (await CacheOf(leader).RefreshAsync()).LoadedBy);

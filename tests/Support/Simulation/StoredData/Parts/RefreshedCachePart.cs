@@ -15,7 +15,10 @@ internal sealed class RefreshedCachePart : FixturePart
     {
         election.AddCacheWarming(Name, CachePart.Period, (_, _) =>
         {
-            node.AddRun(Name);
+            // Without a description, a node can load for itself before it leads, and then again as the leader.
+            if (_isDescribed || node.Id != FixtureNode.Current)
+                node.AddRun(Name);
+
             return Task.FromResult(new Prices(node.Id, node.Runs.Count(run => run == Name)));
         });
         if (node is { Id: FixtureNode.Current, IsStandby: true })
@@ -40,7 +43,9 @@ internal sealed class RefreshedCachePart : FixturePart
         Assert.Equal(_isDescribed ? FixtureNode.Earlier : FixtureNode.Current, entry.Value.LoadedBy);
     }
 
-    public override IEnumerable<string> GetPendingRuns(FixtureHeader recorded) => _isDescribed ? [] : [Name];
+    public override Task CheckLeaderAsync(FixtureNode leader, FixtureHeader recorded) => leader.UntilAsync(
+        "the leader has replaced a value without a description",
+        async () => _isDescribed || (await CacheOf(leader).GetEntryAsync()).Term == leader.Term.Token);
 
     public override async Task CheckNewCommandsAsync(FixtureNode leader) =>
         Assert.Equal(FixtureNode.Current, (await CacheOf(leader).RefreshAsync()).LoadedBy);
