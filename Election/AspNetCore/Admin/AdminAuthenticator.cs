@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
+using AspireElection.Hosting;
 using AspireElection.Timing;
 using Microsoft.AspNetCore.Http.Extensions;
 
@@ -16,12 +17,16 @@ internal sealed class AdminAuthenticator(string token)
 
     private readonly NonceStore _nonces = new(BootClock.Instance);
 
+    /// <summary>Gets the token, with which this host's election page signs its commands.</summary>
+    public string Token => token;
+
+    /// <summary>Returns the authenticator of an election, or null if its failover tests are not enabled.</summary>
+    public static AdminAuthenticator? Find(IServiceProvider services, string election) =>
+        // The container caches every key that it is asked for, and this one can come from a request.
+        ElectionName.AllOf(services).Contains(election) ? services.GetKeyedService<AdminAuthenticator>(election) : null;
+
     /// <summary>Issues a nonce that the client can use to sign one admin command.</summary>
     public string IssueNonce() => _nonces.Issue();
-
-    /// <summary>Returns whether the request has the header that authorizes read-only requests.</summary>
-    public bool HasReadCode(HttpRequest request) =>
-        CommandSignature.IsValidReadCode(request.Headers[CommandSignature.ReadHeader], token);
 
     /// <summary>Returns whether the admin request is signed for this node. Consumes the request's nonce.</summary>
     public bool HasSignature(HttpRequest request, CandidateId node)

@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Timing;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace AspireElection.AspNetCore.Admin;
 
@@ -11,6 +13,8 @@ internal static class AdminCommands
 {
     /// <summary>How long a failover test may pause renewals or disconnect a node from its store at most.</summary>
     public static readonly TimeSpan MaxFaultDuration = TimeSpan.FromMinutes(5);
+
+    private static readonly TimeSpan MaxKillDelay = TimeSpan.FromSeconds(1);
 
     public static IResult Unauthorized => Respond(StatusCodes.Status401Unauthorized, "wrong token");
 
@@ -45,6 +49,26 @@ internal static class AdminCommands
             return InvalidDuration(duration);
         services.GetRequiredKeyedService<InjectedFaults>(candidate.Election).Cut(time);
         return Accepted(FormattableString.Invariant($"disconnecting from the store for {time.TotalSeconds:0.###} s"));
+    }
+
+    /// <summary>Kills this process as soon as the client has received the response.</summary>
+    public static IResult Kill(HttpContext http)
+    {
+        KillAfterResponse(http);
+        return Accepted("killing this process");
+    }
+
+    /// <summary>A response completes before it has been sent, so this waits for the connection to close.</summary>
+    public static void KillAfterResponse(HttpContext http)
+    {
+        http.Response.Headers.Connection = "close";
+        var closed = http.Features.Get<IConnectionLifetimeFeature>()?.ConnectionClosed ?? default;
+        http.Response.OnCompleted(() =>
+        {
+            _ = Task.Delay(MaxKillDelay, closed)
+                .ContinueWith(static _ => Process.GetCurrentProcess().Kill(), TaskScheduler.Default);
+            return Task.CompletedTask;
+        });
     }
 
     public static IResult UnknownElection(string name) =>

@@ -22,12 +22,6 @@ internal static class CommandSignature
     /// </summary>
     public const string Scheme = "Election-Proof";
 
-    /// <summary>
-    /// The header that authorizes read-only requests. Its value is constant and can be captured by a process that has
-    /// bound a node's port, so it grants nothing else.
-    /// </summary>
-    public const string ReadHeader = "Election-Reader";
-
     private const int NonceLength = 32;
 
     public static string CreateNonce() => RandomNumberGenerator.GetHexString(NonceLength, lowercase: true);
@@ -44,15 +38,6 @@ internal static class CommandSignature
             HMACSHA256.HashData(
                 Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{nonce}\n{node}\n{pathAndQuery}")));
 
-    /// <summary>Computes the value of <see cref="ReadHeader"/>, which depends only on the admin token.</summary>
-    public static string ComputeReadCode(string token) =>
-        Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
-
-    public static bool IsValidReadCode(string? code, string token) =>
-        code is not null &&
-        CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ComputeReadCode(token)));
-
     /// <summary>Fetches a nonce from a node and sends the node a signed admin command.</summary>
     /// <returns>The status code of the response, or 404 if the node has no admin token and issues no nonce.</returns>
     /// <exception cref="HttpRequestException">The node did not respond.</exception>
@@ -66,18 +51,13 @@ internal static class CommandSignature
         CancellationToken cancellationToken,
         Action<string>? onNote = null)
     {
-        string nonce;
-        using (var nonceRequest =
-            new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress, $"/election/{election}/number")))
-        {
-            nonceRequest.Headers.Add(ReadHeader, ComputeReadCode(token));
-            using var nonceResponse = await http.SendAsync(nonceRequest, cancellationToken);
-            nonce = nonceResponse.StatusCode == HttpStatusCode.OK
-                ? await nonceResponse.Content.ReadAsStringAsync(cancellationToken)
-                : "";
-            if (!IsNonce(nonce))
-                return HttpStatusCode.NotFound;
-        }
+        using var issued = await http.GetAsync(new Uri(baseAddress, $"/election/{election}/number"), cancellationToken);
+        if (issued.StatusCode != HttpStatusCode.OK)
+            return issued.StatusCode;
+
+        var nonce = await issued.Content.ReadAsStringAsync(cancellationToken);
+        if (!IsNonce(nonce))
+            return HttpStatusCode.NotFound;
 
         var uri = new Uri(baseAddress, pathAndQuery);
         using var request = new HttpRequestMessage(HttpMethod.Post, uri);

@@ -29,6 +29,9 @@ internal sealed class PageSettings
     /// </summary>
     public Func<string, Candidate>? LocalCandidate { get; init; }
 
+    /// <summary>Returns this host's candidate in an election, which may be an observer.</summary>
+    public Candidate CandidateOf(string election) => LocalCandidate!(election);
+
     /// <summary>Whether an application serves the page. It then injects no faults, and offers only commands.</summary>
     public bool IsEmbedded => LocalCandidate is not null;
 

@@ -131,7 +131,12 @@ internal static class CommandEndpoints
             return done;
 
         if (page.Get<PageSettings>().IsEmbedded)
-            return await RunEmbeddedAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
+        {
+            return submission.Job is null
+                ? await JobCommandEndpoint.RespondAsync(
+                    http, page, submission, await ResignAsync(http, submission, page), range, isFromJobPage: false)
+                : await JobCommandEndpoint.RunAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
+        }
 
         if (submission.Kind == CommandKind.RunAll)
         {
@@ -170,46 +175,12 @@ internal static class CommandEndpoints
         return CommandSubmission.Read(form, monitors.Snapshots, now);
     }
 
-    /// <summary>
-    /// Runs a command of an embedded page. The response carries the result, because the browser's next request and its
-    /// live updates may be served by other replicas.
-    /// </summary>
-    private static async Task<IResult> RunEmbeddedAsync(
-        HttpContext http, ElectionPage page, CommandSubmission submission, TimelineRange range, bool isFromJobPage)
+    private static async Task<CommandResult> ResignAsync(
+        HttpContext http, CommandSubmission submission, ElectionPage page)
     {
-        var candidate = page.Get<PageSettings>().LocalCandidate!(submission.Election);
-        var runs = submission.Runs;
-        var result = submission switch
-        {
-            { Kind: { JobCommand: { } command, IsForRange: true }, Job: { } job } =>
-                await AdminJobCommands.ExecuteForRangeAsync(http, candidate, command, job, runs.ToRangeQuery()),
-            { Kind.JobCommand: { } command, Job: { } job, Runs.Time: not null } =>
-                await AdminJobCommands.ExecuteForOccurrenceAsync(
-                    http, candidate, command, job, RunScope.Format(runs.Time), runs.Key),
-            { Kind.JobCommand: { } command, Job: { } job } =>
-                await AdminJobCommands.ExecuteAsync(http, candidate, command, job, runs.Key),
-            _ when submission.Kind == CommandKind.Resign => await ResignAsync(submission, page),
-            _ => new(StatusCodes.Status400BadRequest, "this page does not inject faults"),
-        };
-        if (!result.IsAccepted)
-            return await page.RenderAsync<ErrorPage>(
-                result.StatusCode,
-                (nameof(ErrorPage.Message), $"{submission.Kind.Title} failed: {result.Message}"),
-                (nameof(ErrorPage.ReturnUrl), PageLinks.LiveView(range)),
-                (nameof(ErrorPage.IsOutcomeUnknown), result.StatusCode == StatusCodes.Status503ServiceUnavailable));
-        if (submission.Kind == CommandKind.Resign)
-            CommandAudit.Log(http, candidate, "resign");
-        var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job)
-        {
-            Runs = runs,
-            Scope = submission.Scope,
-        };
-        var link = isFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range);
-        return IsFromScript(http) ? Results.Text($"{receipt.Text} {result.Note}".TrimEnd()) : new SeeOther(link);
-    }
+        if (submission.Kind != CommandKind.Resign)
+            return new(StatusCodes.Status400BadRequest, "this page does not inject faults");
 
-    private static async Task<CommandResult> ResignAsync(CommandSubmission submission, ElectionPage page)
-    {
         var started = await page.Get<FailoverTestRunner>().RunAsync(submission);
         if (started is null)
             return new(StatusCodes.Status429TooManyRequests, TooManyCommands);
@@ -218,11 +189,12 @@ internal static class CommandEndpoints
         var current = page.Get<CommandList>().All.FirstOrDefault(d => d.Number == started.Number);
         if (current is { State: CommandState.Refused, Note: { } reason })
             return new(StatusCodes.Status409Conflict, reason);
+        CommandAudit.Log(http, page.Get<PageSettings>().CandidateOf(submission.Election), "resign");
         return new(StatusCodes.Status202Accepted, "resigning");
     }
 
     /// <summary>Whether the page's script submitted the form. It uses fetch and needs no redirect.</summary>
-    private static bool IsFromScript(HttpContext http) => http.Request.Headers.ContainsKey(KeyHeader);
+    public static bool IsFromScript(HttpContext http) => http.Request.Headers.ContainsKey(KeyHeader);
 
     private static IResult GetScorecard(HttpContext http, ElectionPage page)
     {
@@ -260,17 +232,4 @@ internal static class CommandEndpoints
     private static Task<IResult> RejectAsync(ElectionPage page, string message, int status, string returnUrl = "./") =>
         page.RenderAsync<ErrorPage>(
             status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), returnUrl));
-
-    /// <summary>
-    /// A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the command.
-    /// </summary>
-    private sealed class SeeOther(string location) : IResult
-    {
-        public Task ExecuteAsync(HttpContext httpContext)
-        {
-            httpContext.Response.StatusCode = StatusCodes.Status303SeeOther;
-            httpContext.Response.Headers.Location = location;
-            return Task.CompletedTask;
-        }
-    }
 }
