@@ -1,8 +1,6 @@
-using AspireElection.DemoPlumbing.Page;
 using AspireElection.Hosting;
 using AspireElection.ServiceDefaults;
 
-var flags = Demo.ReadFlags(ref args);
 var builder = WebApplication.CreateBuilder(args);
 builder.AddServiceDefaults();
 
@@ -14,10 +12,7 @@ if (builder.Configuration["ELECTION_STORE"] == "postgres")
 else
     election.UseRedis("redis");
 
-Demo.Apply(flags, builder); // Replaces the observer with a store reader; adds stores, elections and failover tests.
-
 var app = builder.Build();
-Demo.UseHostSettings(app); // Accepted host names and console output.
 app.MapDefaultEndpoints();
 app.MapElectionDashboard("/");
 await app.RunAsync();

@@ -1,7 +1,6 @@
-using System.Net;
+using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
-using AspireElection.Stores;
 
 namespace AspireElection.AspNetCore.Admin;
 
@@ -13,9 +12,6 @@ namespace AspireElection.AspNetCore.Admin;
 /// </summary>
 internal static class CommandSignature
 {
-    /// <summary>Repeats the note of a response, escaped as in a URL, because a sender reads no body.</summary>
-    public const string NoteHeader = "Election-Note";
-
     /// <summary>
     /// The <c>Authorization</c> scheme of a signed admin command. Its parameter is the nonce and the HMAC, separated by
     /// a colon.
@@ -38,35 +34,8 @@ internal static class CommandSignature
             HMACSHA256.HashData(
                 Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{nonce}\n{node}\n{pathAndQuery}")));
 
-    /// <summary>Fetches a nonce from a node and sends the node a signed admin command.</summary>
-    /// <returns>The status code of the response, or 404 if the node has no admin token and issues no nonce.</returns>
-    /// <exception cref="HttpRequestException">The node did not respond.</exception>
-    public static async Task<HttpStatusCode> SendAsync(
-        HttpClient http,
-        Uri baseAddress,
-        string election,
-        string pathAndQuery,
-        string node,
-        string token,
-        CancellationToken cancellationToken,
-        Action<string>? onNote = null)
-    {
-        using var issued = await http.GetAsync(new Uri(baseAddress, $"/election/{election}/number"), cancellationToken);
-        if (issued.StatusCode != HttpStatusCode.OK)
-            return issued.StatusCode;
-
-        var nonce = await issued.Content.ReadAsStringAsync(cancellationToken);
-        if (!IsNonce(nonce))
-            return HttpStatusCode.NotFound;
-
-        var uri = new Uri(baseAddress, pathAndQuery);
-        using var request = new HttpRequestMessage(HttpMethod.Post, uri);
-        request.Headers.Authorization =
-            new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, uri.PathAndQuery)}");
-        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        if (response.Headers.TryGetValues(NoteHeader, out var notes))
-            onNote?.Invoke(UntrustedText.Line(Uri.UnescapeDataString(notes.First())));
-
-        return response.StatusCode;
-    }
+    /// <summary>Creates the <c>Authorization</c> header of one admin command.</summary>
+    /// <inheritdoc cref="ComputeSignature" path="/param"/>
+    public static AuthenticationHeaderValue CreateHeader(string token, string nonce, string node, string pathAndQuery) =>
+        new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, pathAndQuery)}");
 }

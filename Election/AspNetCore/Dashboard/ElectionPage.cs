@@ -1,5 +1,6 @@
 using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.Commands;
+using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.FailoverTests;
 using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
@@ -20,28 +21,24 @@ internal sealed class ElectionPage : IAsyncDisposable
     private readonly ServiceProvider _services;
 
     /// <param name="settings">The settings of the election page.</param>
-    /// <param name="storeOf">Returns the store of an election.</param>
     /// <param name="host">The services of the hosting application.</param>
-    public ElectionPage(PageSettings settings, Func<string, IElectionStore> storeOf, IServiceProvider host)
+    public ElectionPage(PageSettings settings, IServiceProvider host)
     {
         var lifetime = host.GetRequiredService<IHostApplicationLifetime>();
         _services = new ServiceCollection()
             .AddSingleton(settings)
-            .AddSingleton(storeOf)
+            .AddSingleton<Func<string, IElectionStore>>(settings.StoreOf)
             .AddSingleton(lifetime)
             .AddSingleton(host.GetRequiredService<ILoggerFactory>())
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton<TimeProvider>(BootClock.Instance)
             .AddSingleton<ElectionMonitors>()
-            .AddSingleton<NodeClient>()
-            .AddSingleton<WorkerDetailsPoller>()
+            .AddSingleton(_ => new NodeClient(NodeClient.DefaultCommandTimeout))
             .AddSingleton<LeaderProbes>()
             .AddSingleton<LiveBoards>()
             .AddSingleton<JobRunsReader>()
-            .AddSingleton<AdminSession>()
             .AddSingleton<FormNonces>()
             .AddSingleton<CommandList>()
-            .AddSingleton<JobCommandSender>()
             .AddSingleton<FailoverTestWatcher>()
             .AddSingleton<FailoverTestRunner>()
             .AddSingleton<Scorecards>()
@@ -68,6 +65,23 @@ internal sealed class ElectionPage : IAsyncDisposable
         return Results.Text(html, "text/html; charset=utf-8", statusCode: status);
     }
 
+    /// <summary>Renders the page that says why a request has changed nothing.</summary>
+    public Task<IResult> RejectAsync(int status, string message, string returnUrl = "./") => RenderAsync<ErrorPage>(
+        status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), returnUrl));
+
+    /// <summary>
+    /// Whether the user satisfies the commands' policy. The response may then have details that readers must not see,
+    /// so no cache may store it.
+    /// </summary>
+    public async Task<bool> IsAdminAsync(HttpContext http)
+    {
+        if (Get<PageSettings>().Policy is not { } policy || !await PageAuthorization.SatisfiesAsync(http, policy))
+            return false;
+
+        http.Response.Headers.CacheControl = "no-store";
+        return true;
+    }
+
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     private async Task StopAsync()
@@ -77,5 +91,5 @@ internal sealed class ElectionPage : IAsyncDisposable
     }
 
     private IEnumerable<BackgroundService> BackgroundServices() =>
-        [Get<ElectionMonitors>(), Get<WorkerDetailsPoller>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
+        [Get<ElectionMonitors>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
 }

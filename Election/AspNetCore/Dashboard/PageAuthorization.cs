@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Authorization.Policy;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Applies the application's authorization to an embedded election page.</summary>
+/// <summary>Applies the application's authorization to the election page.</summary>
 internal static class PageAuthorization
 {
     private static readonly object UserKey = new();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Reflection;
-using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Incidents;
@@ -24,7 +23,7 @@ internal static class PageEndpoints
     public static RouteGroupBuilder MapPage(this IEndpointRouteBuilder app, string pattern, ElectionPage page)
     {
         var group = app.MapGroup(pattern).ExcludeFromDescription();
-        group.SecurePage(page.Get<PageSettings>());
+        group.SecurePage();
         // An output cache of the application ignores Cache-Control, and could serve an admin's page to a reader.
         group.WithMetadata(new OutputCacheAttribute { NoStore = true });
         group.MapGet("/", ToDelegate(http => RenderAsync(http, page)));
@@ -65,12 +64,12 @@ internal static class PageEndpoints
         await page.Get<ElectionMonitors>().RecordViewAsync();
         var view =
             PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());
-        var key = await page.Get<AdminSession>().GetKeyAsync(http);
-        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, page);
+        var isAdmin = await page.IsAdminAsync(http);
+        var receipt = isAdmin ? await CommandReceipt.ReadAsync(http, page) : null;
         return await page.RenderAsync<Page>(
             view.Error is null ? StatusCodes.Status200OK : StatusCodes.Status400BadRequest,
             (nameof(Page.View), view),
-            (nameof(Page.Key), key),
+            (nameof(Page.IsAdmin), isAdmin),
             (nameof(Page.Receipt), receipt?.Text));
     }
 }

@@ -1,5 +1,3 @@
-using AspireElection.Dashboard.Access;
-using AspireElection.Dashboard.Commands;
 using Microsoft.AspNetCore.Authorization;
 
 namespace AspireElection.Dashboard;
@@ -18,27 +16,9 @@ internal static class PageReaders
     /// </summary>
     public static void RestrictReaders(this IEndpointConventionBuilder page, string? policy, IServiceProvider services)
     {
-        if (services.GetService<IHostEnvironment>()?.IsDevelopment() != true)
-            page.RequireReaders(policy, _ => false, Undecided);
-    }
-
-    /// <summary>
-    /// In any environment, restricts a standalone page that other machines can reach in the same way, and also admits
-    /// the browsers that have opened its admin link.
-    /// </summary>
-    public static void RestrictRemoteReaders(this RouteGroupBuilder page, string? policy, PageSettings settings)
-    {
-        if (!settings.IsPublic)
+        if (services.GetService<IHostEnvironment>()?.IsDevelopment() == true)
             return;
 
-        var link = new ReaderLink(settings.Admin.Reader);
-        page.MapGet(CommandEndpoints.AdminPath, link.Redeem).AllowAnonymous();
-        page.RequireReaders(policy, link.Admits, ReaderLink.Refusal);
-    }
-
-    private static void RequireReaders(
-        this IEndpointConventionBuilder page, string? policy, Func<HttpRequest, bool> admits, string refusal)
-    {
         // The application adds its conventions after mapping the page, possibly to an enclosing group.
         page.Finally(endpoint =>
         {
@@ -52,15 +32,14 @@ internal static class PageReaders
             }
 
             var next = endpoint.RequestDelegate!;
-            endpoint.RequestDelegate = http =>
-                admits(http.Request) ? next(http) : RequireFallbackPolicyAsync(http, next, refusal);
+            endpoint.RequestDelegate = http => RequireFallbackPolicyAsync(http, next);
         });
     }
 
     private static bool HasAuthorization(IEnumerable<object> metadata) => metadata.Any(item =>
         item is IAllowAnonymous or IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData);
 
-    private static async Task RequireFallbackPolicyAsync(HttpContext http, RequestDelegate next, string refusal)
+    private static async Task RequireFallbackPolicyAsync(HttpContext http, RequestDelegate next)
     {
         // A final convention of the application runs after the page's, and may have added authorization.
         if (HasAuthorization(http.GetEndpoint()!.Metadata))
@@ -78,6 +57,6 @@ internal static class PageReaders
             return;
         }
 
-        await Results.Text(refusal, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(http);
+        await Results.Text(Undecided, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(http);
     }
 }

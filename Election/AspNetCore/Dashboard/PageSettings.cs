@@ -1,78 +1,53 @@
-using AspireElection.AspNetCore;
-using AspireElection.Dashboard.Access;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Nodes;
+using AspireElection.Hosting;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>What the election page shows, who has access to it, and which nodes it may query.</summary>
-internal sealed class PageSettings
+/// <summary>What the election page shows, and which commands it offers.</summary>
+/// <param name="candidates">This host's candidates, in display order. There is at least one.</param>
+/// <param name="policy">The authorization policy of the commands, or null.</param>
+/// <param name="host">The services of the hosting application.</param>
+internal sealed class PageSettings(IReadOnlyList<Candidate> candidates, string? policy, IServiceProvider host)
 {
-    /// <summary>The names of the environment variables that the election page mentions in its messages.</summary>
-    public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts =
-        "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
+    /// <summary>The election names, in display order.</summary>
+    public IReadOnlyList<string> Elections { get; } = [.. candidates.Select(candidate => candidate.Election)];
 
-    /// <summary>The default of <see cref="CommandTimeout"/>.</summary>
-    public static readonly TimeSpan DefaultCommandTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>The authorization policy that a user must satisfy to give commands, or null if there are none.</summary>
+    public string? Policy => policy;
 
-    /// <summary>The election names, in display order. There is at least one.</summary>
-    public required IReadOnlyList<string> Elections { get; init; }
+    public bool HasCommands => policy is not null;
 
-    /// <summary>Returns the kind of an election's store.</summary>
-    public required Func<string, string> StoreKindOf { get; init; }
-
-    /// <summary>Returns the location of an election's store, for display.</summary>
-    public required Func<string, string> StoreLocationOf { get; init; }
-
-    /// <summary>
-    /// Returns this host's candidate in an election. Null if the election page runs as a standalone application.
-    /// </summary>
-    public Func<string, Candidate>? LocalCandidate { get; init; }
-
-    /// <summary>Returns this host's candidate in an election, which may be an observer.</summary>
-    public Candidate CandidateOf(string election) => LocalCandidate!(election);
-
-    /// <summary>Whether an application serves the page. It then injects no faults, and offers only commands.</summary>
-    public bool IsEmbedded => LocalCandidate is not null;
-
-    /// <summary>The authorization policy that a user must satisfy to control <see cref="LocalCandidate"/>.</summary>
-    public string? Policy { get; init; }
-
-    /// <summary>
-    /// Whether the page queries nodes for their version and store latency. The nodes of an application that embeds the
-    /// page do not serve the endpoint that reports them.
-    /// </summary>
-    public bool QueriesNodes => !IsEmbedded;
-
-    /// <summary>Whether the election page offers commands, which include the failover tests.</summary>
-    public bool HasCommands => IsEmbedded ? Policy is not null : !IsPublic;
-
-    /// <summary>The failover tests that the election page offers.</summary>
-    public IReadOnlyList<CommandKind> FailoverTests => IsEmbedded ? [CommandKind.Resign] : CommandKind.Faults;
-
-    /// <summary>The timeout for each HTTP request of a failover test or a job command.</summary>
-    public TimeSpan CommandTimeout { get; init; } = DefaultCommandTimeout;
-
-    /// <summary>
-    /// Whether other machines can reach the standalone election page. If so, it has no failover tests and queries only
-    /// the hosts in <see cref="AllowedWorkerHosts"/>.
-    /// </summary>
-    public bool IsPublic { get; init; }
-
-    /// <summary>
-    /// The hosts on which the election page may query workers. Loopback is also allowed unless other machines can reach
-    /// the page.
-    /// </summary>
-    public HostList AllowedWorkerHosts { get; init; } = HostList.None;
-
-    /// <summary>
-    /// The two admin tokens that enable failover tests: the page's and the workers'. Either may be missing.
-    /// </summary>
-    public AdminTokens Admin { get; init; } = new(null, null);
+    /// <summary>Whether the page injects faults into any election.</summary>
+    public bool HasFailoverTests => Elections.Any(election => TokenOf(election) is not null);
 
     /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
-    public AspireLink Aspire { get; init; } = new(null);
+    public AspireLink Aspire { get; } = AspireLink.From(host.GetService<IConfiguration>());
 
-    /// <summary>Returns the command that starts the first node of an election, or null if there is none.</summary>
-    public Func<string, string?> StartCommandOf { get; init; } = static _ => null;
+    /// <summary>Returns this host's candidate in an election, which may be an observer.</summary>
+    public Candidate CandidateOf(string election) => candidates.First(candidate => candidate.Election == election);
+
+    public bool IsObserverOf(string election) => CandidateOf(election).Context.Node.IsObserver;
+
+    /// <summary>Bypasses injected faults, so that the page can show a test that disconnects its own node.</summary>
+    public IElectionStore StoreOf(string election)
+    {
+        var store = CandidateOf(election).Store;
+        return store is FaultInjectingStore injecting ? injecting.Inner : store;
+    }
+
+    public string StoreKindOf(string election) => CandidateOf(election).Store.Kind;
+
+    /// <summary>Returns the token of an election's failover tests, or null if the page must not call its nodes.</summary>
+    public string? TokenOf(string election) => HasCommands ? AdminAuthenticator.Find(host, election)?.Token : null;
+
+    /// <summary>Returns what an admin can do to a node. Without a token, the page controls only its own node.</summary>
+    public IReadOnlyList<CommandKind> NodeCommandsOf(string election)
+    {
+        if (TokenOf(election) is not null)
+            return [.. CommandKind.Faults, CommandKind.RunAll];
+
+        return IsObserverOf(election) ? [] : [CommandKind.Resign];
+    }
 }

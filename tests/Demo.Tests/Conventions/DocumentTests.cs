@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard;
 using AspireElection.Jobs;
 using AspireElection.Workers.Settings;
 
@@ -68,17 +67,6 @@ public sealed partial class DocumentTests
                         ? $"|  | `{setting.Variable}` |"
                         : $"| `{setting.Flag}` | `{setting.Variable}` |",
                     StringComparison.Ordinal)));
-    }
-
-    [Fact]
-    public void The_demo_documentation_names_every_setting_of_the_election_page()
-    {
-        var settings = Manual.Read("docs/reference/demo.md");
-        var page = Section(settings, "The election page");
-        Assert.All(
-            DashboardSettings.CommandLine.Settings.SelectMany(each => new[] { each.Flag, each.Variable })
-                .OfType<string>(),
-            name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
     }
 
     [Fact]

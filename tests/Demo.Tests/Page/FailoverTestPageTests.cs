@@ -23,7 +23,7 @@ public sealed class FailoverTestPageTests : PageTestBase
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led", "Members <span class=\"count\">2</span>");
         using var admin = new Visitor(dashboard);
-        Assert.Equal(HttpStatusCode.OK, await admin.OpenAsync(PageToken));
+        await admin.SignInAsync(PageToken);
 
         Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("resign")).Status);
         var page = await dashboard.PageAsync("data-state=\"changed\"", "Healthy: n2 has led");
@@ -46,18 +46,11 @@ public sealed class FailoverTestPageTests : PageTestBase
 
         // A selected member that is not the leader rejects the request.
         var member = Regex.Match(await admin.FormsAsync(), "<option value=\"(n1#[^\"]+)\"").Groups[1].Value;
-        Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("pause", member)).Status);
+        Assert.Equal(HttpStatusCode.Conflict, (await admin.SendAsync("pause", member)).Status);
         await dashboard.PageAsync(
             "data-drill=\"2\" data-state=\"refused\"",
-            "rejected: the node is not the leader (409)",
+            "rejected: the node is not the leader",
             "Pause renewals, 5 s");
-
-        Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("run-job")).Status);
-        await dashboard.PageAsync(
-            "data-drill=\"3\" data-state=\"obeyed\"",
-            "Run now: stale-members",
-            "n2 accepted the job",
-            "Recent runs of stale-members");
     }
 
     [Fact]
@@ -67,22 +60,17 @@ public sealed class FailoverTestPageTests : PageTestBase
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
         using var admin = new Visitor(dashboard);
-        await admin.OpenAsync(PageToken);
+        await admin.SignInAsync(PageToken);
 
         using var stranger = new Visitor(dashboard);
         Assert.DoesNotContain("method=\"post\"", await dashboard.PageAsync(), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Forbidden, (await stranger.SendAsync("resign")).Status);
-        foreach (var token in new[] { "the page's own tokem", "", WorkersToken, PageToken })
-            Assert.Equal(HttpStatusCode.Unauthorized, await stranger.OpenAsync(token));
-        Assert.Equal(HttpStatusCode.Forbidden, (await stranger.SendAsync("resign", key: new string('0', 64))).Status);
+        admin.Http.DefaultRequestHeaders.Add("Origin", "https://elsewhere.example");
+        Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync("resign")).Status);
+        admin.Http.DefaultRequestHeaders.Clear();
 
-        Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync("resign", key: "")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync("resign", key: admin.Key[..^4] + "zzzz")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", host: "elsewhere.example")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("explode")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", node: "n9#1")).Status);
-        Assert.Equal(
-            HttpStatusCode.BadRequest, await admin.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
 
         Assert.DoesNotContain(
             ResultsCaption, await dashboard.PageAsync("Healthy: n1 has led"), StringComparison.Ordinal);
@@ -96,7 +84,7 @@ public sealed class FailoverTestPageTests : PageTestBase
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
         var form = Visitor.Fields(await visitor.FormsAsync("24h"), "resign");
 
         var responses = await Task.WhenAll(visitor.SendAsync(form), visitor.SendAsync(form));
@@ -123,24 +111,26 @@ public sealed class FailoverTestPageTests : PageTestBase
 
         var page = await dashboard.PageAsync();
 
-        Assert.Matches("(?s)>Failover tests</h2>.*read-only for you.*dashboard-admin:.*<main id=\"board\"", page);
+        Assert.Matches("(?s)>Failover tests</h2>.*read-only for you.*sign in.*<main id=\"board\"", page);
     }
 
     [Fact]
-    public async Task The_footer_of_a_standalone_page_says_that_it_is_no_member()
+    public async Task An_observer_does_not_count_itself_and_says_so_in_the_footer()
     {
         var dashboard = await AdminDashboardAsync();
 
-        Assert.Contains("is not a member of any election.", await dashboard.PageAsync(), StringComparison.Ordinal);
+        await Wait.UntilAsync(async () => (await Files.ListAsync(Election, default)).Count == 1, "the observer joins");
+        await JoinAsync("n1");
+
+        await dashboard.PageAsync(">n1</th>", "Members <span class=\"count\">1</span>", "is not listed as a member.");
     }
 
     [Fact]
     public async Task Failover_test_forms_of_all_elections_but_the_first_are_collapsed()
     {
-        var dashboard = await DashboardAsync(
-            null, "LOCK_NAME=a,b,c", $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        var dashboard = await AdminDashboardAsync(null, "LOCK_NAME=a,b,c");
         using var visitor = new Visitor(dashboard);
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
 
         Assert.Matches(
             "(?s)id=\"drill-on-a\".*<details>.*id=\"drill-on-b\".*id=\"drill-on-c\".*</details>",
@@ -152,17 +142,11 @@ public sealed class FailoverTestPageTests : PageTestBase
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
-        Assert.Contains(
-            "<h1>Commands and failover tests require admin access to the election page.</h1>",
-            (await visitor.SendAsync("resign")).Text,
-            StringComparison.Ordinal);
-        using var wrong = await visitor.Http.GetAsync("/admin?token=another");
-        Assert.Contains(
-            "href=\"./\">Back to the election page</a>",
-            await wrong.Content.ReadAsStringAsync(),
-            StringComparison.Ordinal);
+        Assert.Matches(
+            "(?s)<h1>Commands require admin access.*href=\"./\">Back to the election page</a>",
+            (await visitor.SendAsync("resign")).Text);
 
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
         using var gone =
             await visitor.SendAsync(Visitor.Fields(await visitor.FormsAsync("1m"), "resign", node: "n1#a life before"));
         Assert.Equal(
@@ -173,54 +157,42 @@ public sealed class FailoverTestPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Admin_link_works_once_and_the_admin_key_it_issues_is_invalid_for_another_page_instance()
+    public async Task Without_a_token_an_observer_offers_no_failover_test_and_calls_no_node()
     {
-        var dashboard = await AdminDashboardAsync();
-        using var visitor = new Visitor(dashboard);
-        using (var prefetch = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}")
-        {
-            Headers = { { "Sec-Purpose", "prefetch;prerender" } },
-        })
-        using (var unused = await visitor.Http.SendAsync(prefetch))
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, unused.StatusCode);
-        Assert.Equal(HttpStatusCode.OK, await visitor.OpenAsync(PageToken));
-        Assert.Matches("^[0-9a-f]{64}$", visitor.Key);
+        using var node = new StubHttpServer(_ => StubHttpServer.Http("200 OK", "1"));
+        await LeadAsync(Files);
+        await JoinAsync("n1", node.Address);
+        var dashboard = await DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={PageToken}");
+        await dashboard.PageAsync("n1 has led", ">n1</th>");
+        using var admin = new Visitor(dashboard);
+        await admin.SignInAsync(PageToken);
 
-        // This visitor found the already used admin link in a log or in a browser history.
-        using var late = new Visitor(dashboard);
-        Assert.Equal(HttpStatusCode.Unauthorized, await late.OpenAsync(PageToken));
-
-        using var form = new FormUrlEncodedContent([new("key", visitor.Key)]);
-        using var created = await visitor.Http.PostAsync("/admin", form);
-        var link = Regex.Match(
-            await created.Content.ReadAsStringAsync(),
-            "<code>http://127.0.0.1:[0-9]+/admin\\?token=([0-9a-f]+)</code>").Groups[1].Value;
-        Assert.Equal(
-            [HttpStatusCode.OK, HttpStatusCode.Unauthorized], [await late.OpenAsync(link), await late.OpenAsync(link)]);
-        using var none = new FormUrlEncodedContent([new("key", "")]);
-        using var refused = await visitor.Http.PostAsync("/admin", none);
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
-
-        var another = await AdminDashboardAsync();
-        using var guest = new Visitor(another);
-        Assert.Equal(HttpStatusCode.Forbidden, (await guest.SendAsync("resign", key: visitor.Key)).Status);
-    }
-
-    [Theory]
-    [InlineData(null, null, "<code>DASHBOARD_ADMIN_TOKEN and ELECTION_ADMIN_TOKEN</code>")]
-    [InlineData(PageToken, null, "without <code>ELECTION_ADMIN_TOKEN</code>")]
-    [InlineData(null, WorkersToken, "without <code>DASHBOARD_ADMIN_TOKEN</code>")]
-    public async Task Page_names_the_missing_admin_token_variables(string? page, string? workers, string expected)
-    {
-        var dashboard = await DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={page}", $"ELECTION_ADMIN_TOKEN={workers}");
-        using var visitor = new Visitor(dashboard);
-        Assert.Contains(expected, await dashboard.PageAsync(), StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.NotFound, await visitor.OpenAsync(page ?? ""));
-        Assert.Equal(HttpStatusCode.Forbidden, (await visitor.SendAsync("resign")).Status);
+        Assert.DoesNotContain("<button", await admin.FormsAsync(), StringComparison.Ordinal);
+        foreach (var test in new[] { "pause", "cut", "kill", "all" })
+            Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync(test)).Status);
+        Assert.Equal(HttpStatusCode.Conflict, (await admin.SendAsync("resign")).Status);
+        Assert.Empty(node.Requests);
     }
 
     [Fact]
-    public async Task Admin_tokens_appear_neither_on_the_election_page_nor_in_traces()
+    public async Task A_page_keeps_showing_the_election_while_a_test_disconnects_its_own_node()
+    {
+        var dashboard = await AdminDashboardAsync(null, "AspireElection:Observer=false");
+        await dashboard.PageAsync("page has led", "<a href=\"http://127.0.0.1:");
+        using var admin = new Visitor(dashboard);
+        await admin.SignInAsync(PageToken);
+        var fields = Visitor.Fields(await admin.FormsAsync(), "cut");
+        fields["for"] = "120";
+
+        using var response = await admin.SendAsync(fields);
+
+        Assert.Equal(HttpStatusCode.SeeOther, response.StatusCode);
+        await JoinAsync("later");
+        Assert.DoesNotContain("unavailable", await dashboard.PageAsync(">later</th>"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_token_appears_neither_on_the_election_page_nor_in_traces()
     {
         var captured = new ConcurrentQueue<string>();
         using var listener = Spans.Listen(
@@ -231,32 +203,29 @@ public sealed class FailoverTestPageTests : PageTestBase
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
         await visitor.SendAsync("pause");
         captured.Enqueue(await visitor.FormsAsync());
 
-        Assert.Contains(captured, t => t.Contains("/admin", StringComparison.Ordinal));
+        Assert.Contains(captured, t => t.Contains("/pause", StringComparison.Ordinal));
         Assert.DoesNotContain(captured, ContainsToken);
 
-        static bool ContainsToken(string text) => new[] { PageToken, WorkersToken }.Any(token =>
-            text.Contains(token, StringComparison.Ordinal) ||
-            text.Contains(Uri.EscapeDataString(token), StringComparison.Ordinal));
+        static bool ContainsToken(string text) => text.Contains(WorkersToken, StringComparison.Ordinal) ||
+            text.Contains(Uri.EscapeDataString(WorkersToken), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Failover_test_result_reports_a_wrong_worker_admin_token_or_an_unreachable_node()
     {
-        var worker = await LeaderAsync("--node-id n1 --lease-duration 1m", "ELECTION_ADMIN_TOKEN=one that is another");
+        await LeaderAsync("--node-id n1 --lease-duration 1m", "ELECTION_ADMIN_TOKEN=one that is another");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
         using var visitor = new Visitor(dashboard);
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
         await visitor.SendAsync("resign");
-        await dashboard.PageAsync(
-            "rejected: the node and the election page have different values of ELECTION_ADMIN_TOKEN (401)");
+        await dashboard.PageAsync("rejected: the node has another token than this page");
 
-        // An address from the store is used only if it is a loopback address and the expected node responds there.
-        var port = worker.Http.BaseAddress!.Port;
+        // An address from the store is used only if it is a loopback address.
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var closedEndpoint = closed.LocalEndPoint;
@@ -266,14 +235,33 @@ public sealed class FailoverTestPageTests : PageTestBase
         using var remote = new StubHttpServer(_ => "");
         await JoinAsync("gone", $"http://{closedEndpoint}");
         await JoinAsync("away", remote.NonLoopbackAddress);
-        await JoinAsync("other", $"http://127.0.0.1:{port}");
+        using var other = new StubHttpServer(_ => StubHttpServer.Http("404 Not Found"));
+        await JoinAsync("other", other.Address);
         await dashboard.PageAsync(">gone</th>", ">away</th>", ">other</th>");
         foreach (var node in new[] { "gone", "away", "other" })
-            Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("resign", node: $"{node}#1")).Status);
+            Assert.Equal(HttpStatusCode.Conflict, (await visitor.SendAsync("resign", node: $"{node}#1")).Status);
         await dashboard.PageAsync(
             $"not sent: {closedEndpoint} refused the connection",
             $"not sent: the address {remote.NonLoopbackAddress} is not a loopback address",
-            $"not sent: a different node responded at 127.0.0.1:{port}");
+            "has no failover tests; it needs AddFailoverTests with a token, and MapFailoverTests");
+        Assert.Empty(remote.Requests);
+    }
+
+    [Fact]
+    public async Task A_command_for_an_ended_process_is_rejected_by_the_node_that_has_taken_its_address()
+    {
+        var worker = await LeaderAsync("--node-id n1 --lease-duration 1m", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        await JoinAsync("ended", $"{worker.Http.BaseAddress}");
+        var dashboard = await AdminDashboardAsync();
+        await dashboard.PageAsync(">ended</th>");
+        using var admin = new Visitor(dashboard);
+        await admin.SignInAsync(PageToken);
+
+        var (status, text) = await admin.SendAsync("resign", node: "ended#1");
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("another process has taken its address", text, StringComparison.Ordinal);
+        Assert.True((await worker.ElectionAsync()).GetProperty("isLeader").GetBoolean());
     }
 
     [Theory]
@@ -291,5 +279,5 @@ public sealed class FailoverTestPageTests : PageTestBase
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
     public void Failover_test_requests_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) =>
-        Assert.Equal(allowed, NodeClient.CommandUrl(address) is not null);
+        Assert.Equal(allowed, NodeClient.FindBaseUrl(address) is not null);
 }

@@ -140,28 +140,19 @@ public sealed class JobsTableTests : PageTestBase
     }
 
     [Fact]
-    public async Task The_standalone_page_sends_stack_frames_only_in_response_to_its_admin_key()
+    public async Task The_page_sends_stack_frames_only_to_an_admin()
     {
         await RecordedRun.WriteAsync(Files, await LeadAsync(Files), "report", "The disk is full.");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("id=\"frame/");
         using var admin = new Visitor(dashboard);
-        await admin.OpenAsync(PageToken);
+        await admin.SignInAsync(PageToken);
 
         foreach (var path in new[] { "/", PageOf("report") })
         {
-            Assert.Contains(RecordedRun.Frame, await GetAsync(path, admin.Key), StringComparison.Ordinal);
-            Assert.DoesNotContain(RecordedRun.Frame, await GetAsync(path, "guessed"), StringComparison.Ordinal);
+            Assert.Contains(RecordedRun.Frame, await admin.Http.GetStringAsync(path), StringComparison.Ordinal);
             Assert.DoesNotContain(
                 RecordedRun.Frame, await dashboard.Http.GetStringAsync(path), StringComparison.Ordinal);
-        }
-
-        async Task<string> GetAsync(string path, string key)
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Get, path);
-            request.Headers.Add("Election-Admin", key);
-            using var response = await admin.Http.SendAsync(request);
-            return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
         }
     }
 

@@ -1,47 +1,28 @@
 using System.Collections;
-using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Tests.Page;
 
-/// <summary>Tests elections with more members than the page lists or queries.</summary>
+/// <summary>Tests elections with more members than the page lists.</summary>
 [Suite(TestSuite.Smoke)]
 public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestBase
 {
     [Fact]
-    public async Task Leader_beyond_the_member_list_limit_is_still_listed_selectable_and_queried()
+    public async Task Leader_beyond_the_member_list_limit_is_still_listed_and_selectable()
     {
-        var worker = await LeaderAsync("--node-id z-last");
-        using var queried = new StubHttpServer(_ => StubHttpServer.Http("404 Not Found"));
-        using var notQueried = new StubHttpServer(_ => "");
-        // The page reads a copy in memory. On a slow machine, reading 251 files would time out, and the worker would
-        // remove the members that send no heartbeats.
-        await Wait.UntilAsync(async () => (await Files.ListAsync(Election, default)).Count > 0, "the worker joins");
-        var leader = (await Files.ListAsync(Election, default))[0];
-        await Memory.AcquireAsync(new Candidacy(Election, leader.Id, TimeSpan.FromMinutes(10)), default);
-        await Memory.HeartbeatAsync(leader, default);
+        await LeadAsync(Memory, "z-last");
+        await JoinAsync("z-last", store: Memory);
         // Members with equal priority are sorted by ID.
         for (var i = 0; i < 250; i++)
-            await JoinAsync($"n{i:000}", i < 16 ? queried.Address : notQueried.Address, Memory);
+            await JoinAsync($"n{i:000}", store: Memory);
         var dashboard = await AdminDashboardAsync(Memory);
-        var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
-        const string reason =
-            "Not queried: the page queries only the leader and the first 16 members of each election, up to 64 nodes";
-        await Wait.UntilAsync(
-            async () =>
-                await dashboard.PageAsync("Members <span class=\"count\">251</span>", "… and 50 more") is var page
-                    && Regex.IsMatch(
-                        page,
-                        $"(?s)>z-last</th>.*data-role=\"leader\">leader</span>.*data-fact=\"version\">{version}</span>")
-                    && Regex.Count(page, $"title=\"{reason}\"") == 2 * (200 - 16)
-                    && !page.Contains("Not queried yet", StringComparison.Ordinal),
-            "the leader's row shows its version and the other rows explain why they have none",
-            within: TimeSpan.FromSeconds(90));
 
-        Assert.Empty(notQueried.Requests);
+        var page = await dashboard.PageAsync("Members <span class=\"count\">251</span>", "… and 50 more");
+
+        Assert.Matches("(?s)>z-last</th>.*data-role=\"leader\">leader</span>", page);
         using var visitor = new Visitor(dashboard);
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
         Assert.Matches("<option value=\"z-last#[^\"]+\">z-last</option>", await visitor.FormsAsync());
     }
 

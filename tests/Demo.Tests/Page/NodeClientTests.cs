@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using AspireElection.Dashboard;
 using AspireElection.Dashboard.Nodes;
 
 namespace AspireElection.Tests.Page;
@@ -13,35 +12,28 @@ public sealed class NodeClientTests
     /// <summary>A timer can fire slightly earlier than a stopwatch expects.</summary>
     private static readonly TimeSpan TimerTolerance = TimeSpan.FromMilliseconds(100);
 
-    [Theory]
-    [InlineData(null, 3)]
-    [InlineData(4, 4)]
-    public async Task A_command_to_an_unresponsive_node_times_out_after_3_s_or_the_configured_time(
-        int? configuredSeconds, int expectedSeconds)
+    [Fact]
+    public async Task Both_requests_of_a_command_to_an_unresponsive_node_time_out()
     {
-        var settings = DashboardSettings.Read(["--lock-dir", Path.GetTempPath()], _ => null, [])!;
-        if (configuredSeconds is { } seconds)
-            settings = settings with { CommandTimeout = TimeSpan.FromSeconds(seconds) };
-        using var client = new NodeClient(settings.ToPageSettings());
+        var expected = TimeSpan.FromSeconds(1);
+        using var client = new NodeClient(expected);
         using var unresponsive = new TcpListener(IPAddress.Loopback, 0);
         unresponsive.Start();
         var address = new Uri($"http://{unresponsive.LocalEndpoint}");
         var node = new CandidateId("n1", "1");
         var watch = Stopwatch.StartNew();
 
-        var verification = ElapsedAfterAsync(client.VerifyAsync(address, "shop", node, default));
-        var command = ElapsedAfterAsync(Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => client.SendCommandAsync(address, "shop", "resign", node, "the workers' own token", default)));
-        var times = await Task.WhenAll(verification, command).WaitAsync(TimeSpan.FromSeconds(25));
+        var times = await Task.WhenAll(
+            TimeUntilTimeoutAsync(client.GetNonceAsync(address, "shop", default)),
+            TimeUntilTimeoutAsync(client.SendAsync(address, node, "the workers' own token", "0", default)))
+            .WaitAsync(TimeSpan.FromSeconds(25));
 
-        // A busy machine can delay the timer by seconds, so the test checks the setting instead of an upper bound.
-        var expected = TimeSpan.FromSeconds(expectedSeconds);
-        Assert.Equal(expected, settings.ToPageSettings().CommandTimeout);
+        // A busy machine can delay the timer by seconds, so the test has no tight upper bound.
         Assert.True(times.Min() > expected - TimerTolerance, $"It waited only {times.Min()}.");
 
-        async Task<TimeSpan> ElapsedAfterAsync(Task request)
+        async Task<TimeSpan> TimeUntilTimeoutAsync(Task request)
         {
-            await request;
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => request);
             return watch.Elapsed;
         }
     }

@@ -1,6 +1,3 @@
-using System.Net;
-using System.Text.Encodings.Web;
-using System.Text.RegularExpressions;
 using AspireElection.Tests.Simulation;
 using AspireElection.Tests.Workers;
 
@@ -37,7 +34,7 @@ public sealed class PageTests : PageTestBase
         Assert.Contains("data-role=\"leader\">leader</span>", page, StringComparison.Ordinal);
         Assert.Contains("data-role=\"other\">observer</span>", page, StringComparison.Ordinal);
         Assert.Contains($"<a href=\"{first.Http.BaseAddress}\"", page, StringComparison.Ordinal);
-        Assert.Contains($"file in {HtmlEncoder.Default.Encode(Folder)}", page, StringComparison.Ordinal);
+        Assert.Contains(">file store", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -64,22 +61,13 @@ public sealed class PageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Election_without_workers_shows_the_command_that_starts_one()
+    public async Task An_election_that_only_the_observer_has_joined_has_no_workers()
     {
-        var dashboard = await DashboardAsync();
-        var page = await dashboard.PageAsync(
-            "No workers have joined leader-election-demo yet.", "<pre tabindex=\"0\" role=\"group\" aria-label=",
-            "<code>dotnet run --project Workers -- --node-id node-1 --store file --lock-dir ");
-        // The path is quoted if it contains spaces or backslashes.
-        Assert.Matches($"--lock-dir (['\"]?){Regex.Escape(Folder)}\\1</code>", WebUtility.HtmlDecode(page));
-    }
+        await Files.HeartbeatAsync(
+            new Member(Election, new CandidateId("page", "before a restart"), Role.Observer, 0, null, 0), default);
 
-    [Fact]
-    public async Task Request_with_an_unknown_host_name_is_rejected()
-    {
         var dashboard = await DashboardAsync();
-        Assert.Equal(HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/", "elsewhere.example"));
-        Assert.Equal(HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/live", "elsewhere.example"));
-        Assert.Equal(HttpStatusCode.OK, await dashboard.Http.StatusAsync("/", "localhost"));
+
+        await dashboard.PageAsync("No workers have joined leader-election-demo yet.", "no worker has ever joined");
     }
 }

@@ -174,21 +174,20 @@ public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
     }
 
     [Fact, Suite(TestSuite.Slow)]
-    public async Task The_standalone_page_pauses_the_service_of_a_demo_worker()
+    public async Task The_page_of_an_observer_pauses_the_service_of_a_demo_worker()
     {
         var worker = StartWorker("n1");
         await worker.WaitUntilListeningAsync();
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("12 partitions: 12 owned, 12 running", ">n1</th>");
         using var admin = new Visitor(dashboard);
-        await admin.OpenAsync(PageToken);
+        await admin.SignInAsync(PageToken);
         var fields = Visitor.Fields(await admin.FormsAsync(), "pause-job");
         fields["job"] = "counters";
 
         using var response = await admin.SendAsync(fields);
 
         await dashboard.PageAsync(
-            "n1 accepted the job command",
             "name=\"resume-job\" value=\"counters\"",
             "12 partitions: 12 owned, 0 running");
     }

@@ -8,6 +8,7 @@ namespace AspireElection.Tests.Page;
 public sealed class SeparatorTests : PageTestBase
 {
     private const string Aspire = "ASPIRE_DASHBOARD_LINK=http://localhost:15080";
+    private const string Workers = "ASPIRE_WORKER_RESOURCE=worker";
     private const string NoAspire = "ASPIRE_DASHBOARD_LINK=";
 
     [Theory]
@@ -16,22 +17,22 @@ public sealed class SeparatorTests : PageTestBase
     public async Task A_separator_follows_the_store_only_if_links_do(string aspire, string links)
     {
         await LeadAsync(Memory, "worker-1");
-        var dashboard = await DashboardAsync(Memory, aspire);
+        var dashboard = await DashboardAsync(Memory, aspire, Workers);
 
         var page = await dashboard.PageAsync("worker-1");
 
-        Assert.EndsWith($"{Path.GetFileName(Folder)}{links}", TextOf(page, "p", "class=\"store\""));
+        Assert.Equal($"{Memory.Kind} store{links}", TextOf(page, "p", "class=\"store\""));
     }
 
     [Theory]
-    [InlineData(Aspire, "worker-1", "no address version unknown · traces · logs")]
-    [InlineData(Aspire, "laptop", "no address version unknown")]
-    [InlineData(NoAspire, "worker-1", "no address version unknown")]
-    public async Task A_separator_follows_the_version_of_a_member_only_if_links_do(
+    [InlineData(Aspire, "worker-1", "no address traces · logs")]
+    [InlineData(Aspire, "laptop", "no address")]
+    [InlineData(NoAspire, "worker-1", "no address")]
+    public async Task The_links_below_the_address_of_a_member_do_not_begin_with_a_separator(
         string aspire, string node, string expected)
     {
         await JoinAsync(node, store: Memory);
-        var dashboard = await DashboardAsync(Memory, aspire);
+        var dashboard = await DashboardAsync(Memory, aspire, Workers);
 
         var page = await dashboard.PageAsync("data-label=\"Address\"");
 
@@ -45,7 +46,7 @@ public sealed class SeparatorTests : PageTestBase
     {
         var term = await LeadAsync(Memory, "worker-1");
         await RecordedRun.WriteAsync(Memory, term, "report", error: null);
-        var dashboard = await DashboardAsync(Memory, aspire);
+        var dashboard = await DashboardAsync(Memory, aspire, Workers);
         await dashboard.PageAsync("job=report");
 
         var page = await dashboard.Http.GetStringAsync($"/job?election={Election}&job=report");

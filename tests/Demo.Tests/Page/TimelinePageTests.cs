@@ -14,7 +14,7 @@ public sealed class TimelinePageTests : PageTestBase
         var (_, second) = await RecordHandoverAsync(Files);
         for (var run = 0; run < 2; run++)
         {
-            await using var dashboard = await DashboardInProcess.StartAsync(Folder, CommandTimeout);
+            await using var dashboard = await DashboardInProcess.StartAsync(Folder);
             var page = await dashboard.PageAsync(
                 "node-1 resigned; node-2 took over after 12 ms",
                 "<p>node-1 resigned; node-2 took over after 12 ms.</p>", "<b>drain</b> <span>3.2 ms</span>",

@@ -113,16 +113,15 @@ public sealed class AdminCommandTests : IDisposable
         var nonce = (await worker.GetAsync($"/election/{Election}/number")).Text;
         Assert.Equal(
             [HttpStatusCode.Accepted, HttpStatusCode.Unauthorized],
-            [await SendWithSameNonceAsync(), await SendWithSameNonceAsync()]);
+            [await PostAsync(node, Token, nonce), await PostAsync(node, Token, nonce)]);
 
-        Task<HttpStatusCode> SendAsync(string to, string token) =>
-            CommandSignature.SendAsync(worker.Http, worker.Http.BaseAddress!, Election, Pause, to, token, default);
+        async Task<HttpStatusCode> SendAsync(string to, string token) =>
+            await PostAsync(to, token, (await worker.GetAsync($"/election/{Election}/number")).Text);
 
-        async Task<HttpStatusCode> SendWithSameNonceAsync()
+        async Task<HttpStatusCode> PostAsync(string to, string token, string number)
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, Pause);
-            request.Headers.Authorization =
-                new(CommandSignature.Scheme, $"{nonce}:{CommandSignature.ComputeSignature(Token, nonce, node, Pause)}");
+            request.Headers.Authorization = CommandSignature.CreateHeader(token, number, to, Pause);
             using var response = await worker.Http.SendAsync(request);
             return response.StatusCode;
         }

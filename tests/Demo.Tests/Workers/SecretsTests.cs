@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Reflection;
-using AspireElection.Dashboard;
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Workers.Settings;
 
@@ -41,15 +40,6 @@ public sealed class SecretsTests
         ]);
     }
 
-    [Fact]
-    public void ToString_of_election_page_settings_contains_no_secret()
-    {
-        List<string> problems = [];
-        var settings = DashboardSettings.Read([], ConfiguredVariables.GetValueOrDefault, problems);
-        Assert.Empty(problems);
-        AssertNoSecretInToString([settings!]);
-    }
-
     [Theory]
     [MemberData(nameof(Variables))]
     public void Validation_errors_contain_no_secret(string variable)
@@ -82,12 +72,9 @@ public sealed class SecretsTests
     public void A_secret_in_the_wrong_place_on_the_command_line_is_refused_and_not_printed(string flags)
     {
         var worker = SettingsReader.Read(flags.Split(' '), _ => null, _ => null).Problems;
-        List<string> page = [];
-        DashboardSettings.Read(flags.Split(' '), _ => null, page);
 
         Assert.NotEmpty(worker);
-        Assert.NotEmpty(page);
-        Assert.DoesNotContain(worker.Concat(page), line => line.Contains("geheim", StringComparison.Ordinal));
+        Assert.DoesNotContain(worker, line => line.Contains("geheim", StringComparison.Ordinal));
     }
 
     /// <summary>

@@ -72,6 +72,7 @@ internal sealed class Replicas : IAsyncDisposable
                 CookieAuthenticationDefaults.AuthenticationScheme))));
         app.MapElectionDashboard("/election", "admins").AllowAnonymous();
         app.MapElectionAdmin("/election", "admins");
+        app.MapFailoverTests().MapPost("/own", (string name) => name);
         _apps.Add(app);
         await app.StartAsync();
         return new(new Uri($"{app.Urls.Single()}/election/"), app.GetElection("shop"));

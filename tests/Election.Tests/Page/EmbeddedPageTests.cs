@@ -133,17 +133,6 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_member_is_shown_without_the_version_and_store_latency_that_only_a_standalone_page_queries()
-    {
-        var one = await _replicas.StartLeaderAsync("one");
-
-        var page = await PageAsync(one, "data-label=\"Heartbeat\"", $">{one.Root.Authority}</a>");
-
-        Assert.DoesNotContain("version unknown", page, StringComparison.Ordinal);
-        Assert.DoesNotContain("store latency", page, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task An_admin_sees_commands_and_no_word_of_failover_tests_even_after_a_resignation()
     {
         var one = await _replicas.StartLeaderAsync("one");

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard;
 
 namespace AspireElection.Tests.Page;
 
@@ -8,8 +7,6 @@ namespace AspireElection.Tests.Page;
 [Suite(TestSuite.Timing)]
 public sealed class ScorecardTests : PageTestBase
 {
-    protected override TimeSpan CommandTimeout => PageSettings.DefaultCommandTimeout;
-
     [Fact]
     public async Task Running_all_failover_tests_produces_a_scorecard_row_for_each_fault()
     {
@@ -22,11 +19,11 @@ public sealed class ScorecardTests : PageTestBase
         using (var none = await dashboard.Http.GetAsync(new Uri("/scorecard.md", UriKind.Relative)))
             Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
         using var visitor = new Visitor(dashboard);
-        await visitor.OpenAsync(PageToken);
+        await visitor.SignInAsync(PageToken);
         Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("all")).Status);
         // A second request to run all failover tests is rejected, because its faults would interfere with the running
         // tests.
-        Assert.Equal(HttpStatusCode.TooManyRequests, (await visitor.SendAsync("all")).Status);
+        Assert.Equal(HttpStatusCode.Conflict, (await visitor.SendAsync("all")).Status);
 
         var card = "";
         await Wait.UntilAsync(

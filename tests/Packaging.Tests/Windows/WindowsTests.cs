@@ -39,7 +39,6 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     [InlineData("Election.Tests", "Diagnostics.*")]
     [InlineData("Election.Tests", "Migrations.*")]
     [InlineData("Election.Tests", "Platforms.*")]
-    [InlineData("Demo.Tests", "Page.StartCommandTests", "Page.DashboardSettingsTests")]
     [InlineData("Demo.Tests", "Workers.HttpTests", "Workers.SettingsTests")]
     [InlineData("Demo.Tests", "Workers.AddressSettingsTests", "Workers.InvalidSettingsTests")]
     public async Task The_quick_tests_pass_on_the_Windows_runtime(string project, params string[] classes)

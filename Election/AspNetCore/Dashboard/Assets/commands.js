@@ -1,22 +1,10 @@
 // Submits the forms of failover tests and job commands with fetch, so the page does not reload and keeps its focus.
 import { parse } from "./merge.js";
 
-const keyName = `election-admin ${new URL("./", location).pathname}`;
 const submitting = new Set();
 
-// The admin key is kept in local storage, which is scoped to this origin. A cookie would be sent to every port of the
-// host.
-export const adminKey = {
-  get: () => localStorage.getItem(keyName),
-  set: key => localStorage.setItem(keyName, key),
-  onChange: listener => addEventListener("storage", event => { if (event.key === keyName) listener(); }),
-};
-
-export function adminHeaders() {
-  // The stored key is the newer one if another tab has opened an admin link.
-  const key = adminKey.get() ?? document.querySelector("form[action=drills]")?.elements.key.value;
-  return key ? { "Election-Admin": key } : {};
-}
+// Distinguishes the script's requests from those of a form. A replica of another release expects this value.
+export const scriptHeaders = { "Election-Admin": "policy" };
 
 // Each form has a single-use nonce, so renewForms must load new ones for the next request.
 export function handleCommands(renewForms) {
@@ -69,7 +57,7 @@ async function submit(event, renewForms) {
     const response = await fetch("drills", {
       method: "POST",
       body: new URLSearchParams(new FormData(form, button)),
-      headers: adminHeaders(),
+      headers: scriptHeaders,
     });
     const text = await response.text();
     await renewForms().catch(() => {});

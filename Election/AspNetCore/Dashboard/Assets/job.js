@@ -1,6 +1,6 @@
-// Keeps a job's page up to date by requesting it again. With the admin key, the response has the commands and the
-// stack frames. Without this script, the page shows the state at the time it was loaded.
-import { adminHeaders, adminKey, handleCommands } from "./commands.js";
+// Keeps a job's page up to date by requesting it again. Without this script, the page shows the state at the time it
+// was loaded.
+import { handleCommands } from "./commands.js";
 import { merge, parse } from "./merge.js";
 
 const requestTimeout = 20000; // Longer than the server waits for the runs of a partitioned job.
@@ -10,8 +10,7 @@ let latestRequest = 0;
 
 async function load() {
   try {
-    const options = { headers: adminHeaders(), signal: AbortSignal.timeout(requestTimeout) };
-    const response = await fetch(job.dataset.link, options);
+    const response = await fetch(job.dataset.link, { signal: AbortSignal.timeout(requestTimeout) });
     return parse(await response.text()).getElementById("job");
   } catch {
     return null;
@@ -34,5 +33,4 @@ async function poll() {
 }
 
 handleCommands(refresh);
-const lacksAdminView = adminKey.get() && !job.querySelector("form");
-setTimeout(poll, lacksAdminView ? 0 : 1000 * job.dataset.refresh);
+setTimeout(poll, 1000 * job.dataset.refresh);

@@ -1,6 +1,6 @@
 // Keeps the election page up to date. The first server-sent event contains the HTML of <main>, and each later event
 // contains a patch. Without this script, the page shows the state at the time it was loaded.
-import { adminHeaders, adminKey, handleCommands } from "./commands.js";
+import { handleCommands, scriptHeaders } from "./commands.js";
 import { merge, parse } from "./merge.js";
 
 (() => {
@@ -27,6 +27,7 @@ import { merge, parse } from "./merge.js";
   let latestFormRequest = 0;
   let latestFormUpdate = 0;
 
+  const hasForms = document.querySelector(".drills form") !== null;
   const range = document.body.dataset.range;
 
   function render(html, serverTime) {
@@ -91,7 +92,7 @@ import { merge, parse } from "./merge.js";
   function setConnectionState(state) {
     const isDisconnected = state === "disconnected";
     if (isDisconnected) {
-      formTargets = undefined; // The server may restart, which ends the admin's access.
+      formTargets = undefined; // The server may restart, which can end the admin's session.
       const at = new Date(lastEventAt).toISOString().slice(11, 19);
       const text = rejection
         ? `The server rejected live updates: ${rejection} Showing data from ${at} UTC. Retrying…`
@@ -183,22 +184,9 @@ import { merge, parse } from "./merge.js";
     else setConnectionState("disconnected");
   }
 
-  async function initializeCommands() {
-    const section = document.getElementById("run-a-drill");
-    if (!section) return;
-    const issuedKey = section.querySelector("input[name=key]")?.value;
-    if (issuedKey) {
-      adminKey.set(issuedKey);
-      if (location.pathname.endsWith("/admin")) history.replaceState(null, "", "./");
-    } else if (adminKey.get()) {
-      await loadCommandForms();
-      await loadAdminDetails();
-    }
-  }
-
   function refreshCommandForms() {
     formTargets = document.getElementById("board").dataset.targets;
-    if (adminKey.get()) loadCommandForms().catch(() => { formTargets = undefined; });
+    if (hasForms) loadCommandForms().catch(() => { formTargets = undefined; });
   }
 
   // The response to a visitor who has lost access has the remedy instead of the forms.
@@ -206,7 +194,7 @@ import { merge, parse } from "./merge.js";
     const section = document.getElementById("run-a-drill");
     if (!section) return;
     const request = ++latestFormRequest;
-    const response = await fetch(`drills?range=${range}`, { headers: adminHeaders() });
+    const response = await fetch(`drills?range=${range}`, { headers: scriptHeaders });
     const updated = parse(await response.text()).getElementById("run-a-drill");
     if (!updated || request < latestFormUpdate) return;
     latestFormUpdate = request;
@@ -229,7 +217,7 @@ import { merge, parse } from "./merge.js";
     if (!missing.length || !document.querySelector(".drills form") || Date.now() < nextDetailsAt) return;
     nextDetailsAt = Date.now() + detailsInterval;
     try {
-      const response = await fetch("./", { headers: adminHeaders(), signal: AbortSignal.timeout(10000) });
+      const response = await fetch("./", { signal: AbortSignal.timeout(10000) });
       const page = parse(await response.text());
       for (const element of missing) element.textContent = page.getElementById(element.id)?.textContent ?? "";
     } catch {
@@ -239,10 +227,8 @@ import { merge, parse } from "./merge.js";
 
   setConnectionState("connecting");
   onVisibilityChange();
-  initializeCommands().catch(() => {}); // The connection banner already reports an unavailable server.
   document.addEventListener("visibilitychange", onVisibilityChange);
   handleCommands(loadCommandForms);
-  adminKey.onChange(refreshCommandForms);
   setInterval(() => { if (!source) poll(); }, hiddenPollInterval);
   setInterval(() => {
     if (!source) return;

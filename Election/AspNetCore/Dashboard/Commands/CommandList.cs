@@ -3,7 +3,7 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Commands;
 
-/// <summary>The most recent commands and their results, newest first. They are kept in memory only.</summary>
+/// <summary>The most recent failover tests and their results, newest first. They are kept in memory only.</summary>
 internal sealed class CommandList(ElectionMonitors monitors)
 {
     public const int Capacity = 20;

@@ -7,7 +7,7 @@ using AspireElection.Jobs;
 namespace AspireElection.Dashboard.Commands;
 
 /// <summary>
-/// Confirms a command that an embedded page accepted. It travels in the address of the redirect, because the next
+/// Confirms a command that the page accepted. It travels in the address of the redirect, because the next
 /// request may reach another replica.
 /// </summary>
 internal sealed record CommandReceipt(string Election, CommandKind Kind, string? Job)

@@ -1,6 +1,6 @@
 namespace AspireElection.Dashboard.Commands;
 
-/// <summary>An immutable record of a command and its result.</summary>
+/// <summary>An immutable record of a failover test and its result.</summary>
 internal sealed record CommandRun
 {
     /// <summary>The command's sequence number, starting at 1 in each process.</summary>
@@ -11,14 +11,6 @@ internal sealed record CommandRun
     public required string Election { get; init; }
 
     public required CommandKind Kind { get; init; }
-
-    /// <summary>The job that the command applies to, or null for a failover test.</summary>
-    public string? Job { get; init; }
-
-    public RunScope Runs { get; init; } = RunScope.WholeJob;
-
-    /// <inheritdoc cref="CommandSubmission.Scope"/>
-    public string Scope { get; init; } = "";
 
     /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }
@@ -34,6 +26,18 @@ internal sealed record CommandRun
 
     /// <summary>Whether the fault is injected into the leader. Only then can it be credited with a change.</summary>
     public bool TargetsLeader { get; init; }
+
+    /// <summary>The estimated lease duration when the failover test started.</summary>
+    public TimeSpan LeaseDuration { get; init; }
+
+    /// <summary>
+    /// Whether the fault ends before the leader must step down. By default, its last renewal can be a third of the
+    /// lease duration old, and it steps down a tenth early.
+    /// </summary>
+    public bool IsTooShort => TargetsLeader && Duration < LeaseDuration * 0.55;
+
+    /// <summary>Whether the leader can outlast the fault. The estimate of the lease duration is never too high.</summary>
+    public bool IsShorterThanLease => TargetsLeader && Duration < LeaseDuration;
 
     /// <summary>Whether a scorecard measures the leaderless time, so that the history's value is not shown.</summary>
     public bool IsPolled { get; init; }
@@ -68,9 +72,6 @@ internal enum CommandState
 
     /// <summary>No new term started in time, or the failover test is not its cause.</summary>
     Unchanged,
-
-    /// <summary>A node accepted the job command.</summary>
-    Obeyed,
 
     /// <summary>The command was not sent, or the target node did not accept it.</summary>
     Refused,

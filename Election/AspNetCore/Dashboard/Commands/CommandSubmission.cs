@@ -20,7 +20,7 @@ internal sealed record CommandSubmission(
     string Election, CommandKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
 {
     /// <summary>The names of the fields of the command form.</summary>
-    public const string KeyField = "key", ElectionField = "election", KindField = "drill", NodeField = "node",
+    public const string ElectionField = "election", KindField = "drill", NodeField = "node",
         JobField = "job", DurationField = "for", NonceField = "number", RangeField = "range";
 
     /// <summary>The field that only the form of a job's page has, so that the response leads back there.</summary>
@@ -43,9 +43,6 @@ internal sealed record CommandSubmission(
     /// <summary>Why a field that the admin has filled in is invalid, or null.</summary>
     public string? Error { get; init; }
 
-    /// <inheritdoc cref="CommandRun.IsPolled"/>
-    public bool IsPolled { get; init; }
-
     /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
     private string? Subject => Job is null ? null : Kind.Name + Job + RunRequest.Hash(string.Join(
         '/', RunScope.Format(Runs.Time), RunScope.Format(Runs.From), RunScope.Format(Runs.Through), Runs.Key));
@@ -55,19 +52,6 @@ internal sealed record CommandSubmission(
 
     /// <summary>Identifies a partition in a form, which would alter some keys. Its index can change.</summary>
     public static string IdOf(string job, string key) => $"{job}/{RunRequest.Hash(key)}";
-
-    /// <summary>Creates the entry of the <see cref="CommandList"/> for a command that is about to be sent.</summary>
-    public CommandRun ToRun(DateTimeOffset now) => new()
-    {
-        StartedAt = now,
-        Election = Election,
-        Kind = Kind,
-        Duration = Duration,
-        Job = Job,
-        Runs = Runs,
-        Scope = Scope,
-        IsPolled = IsPolled,
-    };
 
     /// <summary>
     /// Records the submission, and returns whether it repeats an earlier one. Pausing and resuming are idempotent and

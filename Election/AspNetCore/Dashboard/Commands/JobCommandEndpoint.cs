@@ -16,18 +16,6 @@ internal static class JobCommandEndpoint
     {
         var candidate = page.Get<PageSettings>().CandidateOf(submission.Election);
         var result = await ExecuteAsync(http, candidate, submission);
-        return await RespondAsync(http, page, submission, result, range, isFromJobPage);
-    }
-
-    /// <summary>Responds with the receipt of an accepted command, or with the reason for its refusal.</summary>
-    public static async Task<IResult> RespondAsync(
-        HttpContext http,
-        ElectionPage page,
-        CommandSubmission submission,
-        CommandResult result,
-        TimelineRange range,
-        bool isFromJobPage)
-    {
         if (!result.IsAccepted)
             return await page.RenderAsync<ErrorPage>(
                 result.StatusCode,

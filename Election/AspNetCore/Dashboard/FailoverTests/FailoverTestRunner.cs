@@ -1,4 +1,5 @@
 using System.Net;
+using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
@@ -19,153 +20,135 @@ internal sealed class FailoverTestRunner(
     private static readonly TimeSpan MinLeaseDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Starts a failover test and completes when the target node responds; the election is then monitored in the
-    /// background. Returns null if too many failover tests are running.
+    /// Starts a failover test, and returns it as soon as the target has accepted or refused it. The election is then
+    /// monitored in the background. Returns null if too many failover tests are running.
     /// </summary>
-    public async Task<CommandRun?> RunAsync(CommandSubmission submission)
+    public async Task<CommandRun?> RunAsync(CommandSubmission submission, bool isPolled = false)
     {
         var snapshot = monitors.SnapshotOf(submission.Election);
         var leader = snapshot.Leader;
-        var leaseDuration = snapshot.LeaseDuration;
-        var target = FindTarget(submission, snapshot);
-        var previous = leader ?? snapshot.Vacancy?.PreviousLeader;
-        var isLeader = leader is not null && target?.Id == new CandidateId(leader.NodeId, leader.Incarnation);
-        if (list.TryAdd(submission.ToRun(clock.GetUtcNow()) with
+        var target = FailoverTestTargets.Find(submission, snapshot);
+        var test = list.TryAdd(new CommandRun
         {
+            StartedAt = clock.GetUtcNow(),
+            Election = submission.Election,
+            Kind = submission.Kind,
+            Duration = submission.Duration,
+            IsPolled = isPolled,
             Node = target?.Id.NodeId,
-            PreviousTerm = previous?.Term ?? 0,
+            LeaseDuration = snapshot.LeaseDuration,
+            PreviousTerm = (leader ?? snapshot.Vacancy?.PreviousLeader)?.Term ?? 0,
             PreviousLeader = leader?.NodeId,
-            TargetsLeader = isLeader,
-        }) is not { } test)
-        {
+            TargetsLeader = target is not null && leader?.Matches(target.Id) == true,
+        });
+        if (test is null)
             return null;
+        if (target is null)
+            return Refuse(test, $"not sent: {(submission.Node is null ? "there is no leader" : "the member has left")}");
+
+        // Monitoring starts before the fault is sent, because the next leader may be elected before the node's response
+        // arrives.
+        using var refused = new CancellationTokenSource();
+        var result = watcher.WaitForResultAsync(test, TimeoutOf(test), refused.Token);
+        if (await InjectAsync(test, target) is { } error)
+        {
+            await refused.CancelAsync();
+            await result;
+            return Refuse(test, error);
         }
 
-        if (target is not var (node, address))
-            MarkRejected(
-                test, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
-        else if (settings.LocalCandidate?.Invoke(submission.Election) is { } localNode)
-            await RunLocallyAsync(test, localNode, node, leaseDuration);
-        else if (NodeClient.CommandUrl(address) is not { } baseUrl)
-            MarkRejected(test, $"not sent: {NodeErrors.NotLoopback(address)}");
-        else if (await nodes.VerifyAsync(baseUrl, test.Election, node, lifetime.ApplicationStopping) is { } error)
-            MarkRejected(test, $"not sent: {error}");
-        else
-            await InjectFaultAsync(test, command => SendCommandAsync(baseUrl, test, command, node), leaseDuration);
+        // The result is published only after the node has responded, so a refused test never shows a leader change.
+        test = test with { State = CommandState.Watched };
+        list.Replace(test);
+        _ = PublishAsync(result);
         return test;
     }
 
-    /// <summary>
-    /// Returns the selected member, or the leader if none is selected. Returns null if that member has left or there is
-    /// no leader.
-    /// </summary>
-    private static Target? FindTarget(CommandSubmission submission, MonitorSnapshot snapshot)
+    private static TimeSpan TimeoutOf(CommandRun test)
     {
-        if (submission.Node is { } selected)
+        var lease = test.LeaseDuration < MinLeaseDuration ? MinLeaseDuration : test.LeaseDuration;
+        // A lease that was not renewed after a short fault has expired by then.
+        if (test.IsTooShort)
+            return lease + TimeoutMargin;
+
+        return (test.Duration ?? TimeSpan.Zero) + (test.TargetsLeader ? 2 * lease : TimeSpan.Zero) + TimeoutMargin;
+    }
+
+    /// <summary>Returns an error, or null if the target has accepted the test or may have.</summary>
+    private async Task<string?> InjectAsync(CommandRun test, FailoverTestTarget target)
+    {
+        var own = settings.CandidateOf(test.Election);
+        if (target.Id == own.Id && test.Kind == CommandKind.Resign)
+            return Resign(own);
+
+        if (settings.TokenOf(test.Election) is not { } token)
         {
-            var member = snapshot.Members.FirstOrDefault(m => m.Id == selected);
-            return member is null ? null : new Target(selected, member.Address);
+            return $"not sent: the request reached {own.Id.NodeId}, which controls only itself; " +
+                $"open the election page of {target.Id.NodeId}, or try again if a load balancer selects the node";
         }
 
-        if (snapshot.Leader is not { } leader)
-            return null;
-        return new Target(new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
-    }
+        if (NodeClient.FindBaseUrl(target.Address) is not { } baseUrl)
+            return NodeErrors.NotLoopback(target.Address);
+        if (target.Id == own.Id && test.Kind == CommandKind.Kill)
+            return "not sent: the leader serves this page, and the results would be lost with its process";
 
-    /// <summary>
-    /// Runs a failover test on the local node. An election page that is embedded in an application controls no other
-    /// node.
-    /// </summary>
-    private async Task RunLocallyAsync(CommandRun test, Candidate localNode, CandidateId node, TimeSpan leaseDuration)
-    {
-        if (localNode.Id != node)
-            MarkRejected(
-                test,
-                $"not sent: the request reached {localNode.Id.NodeId}, which controls only itself; " +
-                $"open the election page of {node.NodeId}, or try again if a load balancer selects the node");
-        else if (localNode.IsLeader)
-            await InjectFaultAsync(test, _ => ResignAsync(localNode), leaseDuration);
-        else
-            MarkRejected(test, "rejected: the node is not the leader");
-    }
-
-    private static Task<string?> ResignAsync(Candidate localNode)
-    {
-        // The resignation is not awaited, because it lasts until the jobs have drained. The caller monitors the
-        // election instead.
-        _ = localNode.ResignAsync();
-        return Task.FromResult<string?>(null);
-    }
-
-    /// <summary>Sends a node the command that injects a fault, and starts waiting for the next term.</summary>
-    /// <param name="test">The failover test to run.</param>
-    /// <param name="send">Sends the admin command. Returns an error, or null if the node accepted it.</param>
-    /// <param name="leaseDuration">The lease duration of the election.</param>
-    private async Task InjectFaultAsync(CommandRun test, Func<string, Task<string?>> send, TimeSpan leaseDuration)
-    {
-        leaseDuration = leaseDuration < MinLeaseDuration ? MinLeaseDuration : leaseDuration;
-        var failoverTime = test.TargetsLeader ? 2 * leaseDuration : TimeSpan.Zero;
-        var timeout = (test.Duration ?? TimeSpan.Zero) + failoverTime + TimeoutMargin;
-        var path = test.Kind.Name;
-        if (test.Duration is { } length)
-            path += $"?for={(int)length.TotalSeconds}s";
-
-        // Start monitoring the election before sending the fault, because the next leader may be elected before the
-        // node's response arrives.
-        using var rejected = new CancellationTokenSource();
-        var nextTerm = watcher.WaitForResultAsync(test, timeout, rejected.Token);
-        var error = await send(path);
-        if (error is null)
-        {
-            list.Replace(test with { State = CommandState.Watched });
-            _ = PublishResultAsync(nextTerm);
-            return;
-        }
-
-        await rejected.CancelAsync();
-        await nextTerm;
-        MarkRejected(test, error);
-
-        // The result is published only after the node has responded, so a rejected failover test never shows a leader
-        // change.
-        async Task PublishResultAsync(Task<CommandRun> end) => list.Replace(await end);
-    }
-
-    /// <summary>
-    /// Sends a command to a worker and returns an error, or null if the worker accepted it or may have. A killed worker
-    /// can exit before it responds.
-    /// </summary>
-    private async Task<string?> SendCommandAsync(Uri baseUrl, CommandRun test, string command, CandidateId node)
-    {
+        string nonce;
         try
         {
-            var status = await nodes.SendCommandAsync(
-                baseUrl, test.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping);
+            nonce = await nodes.GetNonceAsync(baseUrl, test.Election, lifetime.ApplicationStopping);
+        }
+        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
+        {
+            return $"not sent: {NodeErrors.Describe(exception, baseUrl)}";
+        }
+
+        return await SendAsync(test, target.Id, baseUrl, token, nonce);
+    }
+
+    private static string? Resign(Candidate own)
+    {
+        if (!own.IsLeader)
+            return NodeErrors.NotLeader;
+
+        // The resignation is not awaited, because it lasts until the jobs have drained.
+        _ = own.ResignAsync();
+        return null;
+    }
+
+    private async Task<string?> SendAsync(CommandRun test, CandidateId node, Uri baseUrl, string token, string nonce)
+    {
+        var command = test.Kind == CommandKind.Resign ? FailoverTestEndpoints.Handover : test.Kind.Name;
+        var query = test.Duration is { } length ? $"?for={(int)length.TotalSeconds}s" : "";
+        var route = NodeClient.RouteOf(baseUrl, test.Election, command + query);
+        try
+        {
+            var status = await nodes.SendAsync(route, node, token, nonce, lifetime.ApplicationStopping);
             if (status != HttpStatusCode.Accepted)
                 return NodeErrors.Rejection(status);
 
-            // A worker kills itself as soon as its response has been received.
-            if (test.TargetsLeader && test.Kind == CommandKind.Kill)
-                monitors.RecordKill(test.Election, test.PreviousTerm);
+            // A node kills itself as soon as its response has been received.
+            if (test.Kind == CommandKind.Kill)
+                monitors.RecordKill(test.Election, node, test.TargetsLeader ? test.PreviousTerm : null);
 
             return null;
         }
         catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConnectionError)
         {
-            return NodeErrors.Describe(exception, baseUrl);
-        }
-        catch (HttpRequestException exception) when (test.Kind != CommandKind.Kill)
-        {
-            return $"{NodeErrors.Describe(exception, baseUrl)}; the request may still have run";
+            return $"not sent: {NodeErrors.Describe(exception, baseUrl)}";
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
         {
+            // The node has issued a nonce, so it probably received the command. The election shows whether it did.
             return null;
         }
     }
 
-    private void MarkRejected(CommandRun test, string reason) =>
-        list.Replace(test with { State = CommandState.Refused, Note = reason });
+    private async Task PublishAsync(Task<CommandRun> result) => list.Replace(await result);
 
-    private readonly record struct Target(CandidateId Id, string? Address);
+    private CommandRun Refuse(CommandRun test, string reason)
+    {
+        test = test with { State = CommandState.Refused, Note = reason };
+        list.Replace(test);
+        return test;
+    }
 }

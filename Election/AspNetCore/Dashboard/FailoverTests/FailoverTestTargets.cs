@@ -1,3 +1,4 @@
+using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
@@ -31,7 +32,25 @@ internal static class FailoverTestTargets
             ?? processes.MaxBy(member => member.Joined);
     }
 
+    /// <summary>
+    /// Returns the selected member, or the leader if none is selected. Returns null if that member has left or there is
+    /// no leader.
+    /// </summary>
+    public static FailoverTestTarget? Find(CommandSubmission submission, MonitorSnapshot snapshot)
+    {
+        if (submission.Node is { } selected)
+        {
+            var member = snapshot.Members.FirstOrDefault(m => m.Id == selected);
+            return member is null ? null : new(selected, member.Address);
+        }
+
+        return snapshot.Leader is { } leader ? new(new(leader.NodeId, leader.Incarnation), leader.Address) : null;
+    }
+
     /// <summary>Two live processes can share a node ID, but then each has a heartbeat after the other joined.</summary>
     private static bool IsReplaced(Member member, IEnumerable<Member> processes) =>
         processes.Any(other => other.Id != member.Id && other.Joined > member.LastHeartbeat);
 }
+
+/// <summary>The process that a failover test applies to, and the address that it has announced.</summary>
+internal sealed record FailoverTestTarget(CandidateId Id, string? Address);

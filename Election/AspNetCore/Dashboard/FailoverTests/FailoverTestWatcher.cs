@@ -71,6 +71,8 @@ internal sealed class FailoverTestWatcher(
         snapshot switch
         {
             { Outage: not null } => "unknown: the election page cannot reach the store",
+            { Leader: { } leader } when test.IsTooShort =>
+                $"no leader change, as expected: the fault was shorter than the lease of {leader.NodeId}",
             { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
             _ when test.PreviousLeader is null => "there is still no leader",
             _ => $"no leader after {DisplayFormat.Duration(elapsed)}",

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using AspireElection.Dashboard.Nodes;
+using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.FailoverTests;
 
@@ -13,7 +13,7 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Instance, long Term), ObservedPeriod> _periods = [];
+    private readonly Dictionary<(Uri Node, long Term), ObservedPeriod> _periods = [];
     private readonly TaskCompletionSource _leaderObserved = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
@@ -61,29 +61,27 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
 
     private async Task PollAsync(Uri baseUrl, CancellationToken stopping)
     {
-        while (!stopping.IsCancellationRequested)
+        try
         {
-            try
+            while (true)
             {
                 var sentAt = clock.GetTimestamp();
-                var details = await nodes.GetDetailsAsync(baseUrl, NodeClient.PollTimeout, stopping);
-                if (details.FirstOrDefault(a => a.Election == election) is { LeaderTerm: { } term } leader)
-                    RecordLeader(leader.InstanceId, term, sentAt, clock.GetTimestamp());
+                var (result, term) = await nodes.ProbeAsync(baseUrl, election, stopping);
+                if (result == ProbeResult.Leader)
+                    RecordLeader(baseUrl, term, sentAt, clock.GetTimestamp());
                 await Task.Delay(PollInterval, clock, stopping);
             }
-            catch (Exception exception)
-                when (exception is HttpRequestException or JsonException or OperationCanceledException)
-            {
-                // The node is down, frozen or restarting.
-                await Task.WhenAny(Task.Delay(PollInterval, clock, stopping));
-            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // The failover test has ended.
         }
     }
 
-    private void RecordLeader(string instance, long term, long sentAt, long receivedAt)
+    private void RecordLeader(Uri node, long term, long sentAt, long receivedAt)
     {
         lock (_gate)
-            _periods[(instance, term)] = _periods.TryGetValue((instance, term), out var known)
+            _periods[(node, term)] = _periods.TryGetValue((node, term), out var known)
                 ? known with { LastRequestAt = sentAt }
                 : new ObservedPeriod(receivedAt, sentAt);
         _leaderObserved.TrySetResult();

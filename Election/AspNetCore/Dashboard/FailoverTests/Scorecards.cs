@@ -11,6 +11,7 @@ namespace AspireElection.Dashboard.FailoverTests;
 /// Runs every failover test against the leader of an election in sequence and keeps the results as a scorecard.
 /// </summary>
 internal sealed class Scorecards(
+    PageSettings settings,
     ElectionMonitors monitors,
     CommandList list,
     FailoverTestRunner runner,
@@ -32,48 +33,32 @@ internal sealed class Scorecards(
     private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, Scorecard> _cards = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+
+    public bool IsRunning => _cards.Values.Any(card => !card.IsComplete);
 
     /// <summary>Returns the latest failover test scorecard of an election, or null if none has been started.</summary>
     public Scorecard? Find(string election) => _cards.GetValueOrDefault(election);
 
-    /// <summary>
-    /// Starts running all failover tests for an election in the background. Returns false if they are already running.
-    /// </summary>
+    /// <summary>Starts all tests of an election in the background. Returns false if any election's are running.</summary>
     public bool TryStart(string election)
     {
-        var started = new Scorecard(clock.GetUtcNow(), [], IsComplete: false);
-        if (_cards.TryGetValue(election, out var last)
-            ? !last.IsComplete || !_cards.TryUpdate(election, started, last)
-            : !_cards.TryAdd(election, started))
-            return false;
-        monitors.Changed.Raise();
-        _ = RunAsync(election, started);
+        var started = new Scorecard(election, clock.GetUtcNow());
+        lock (_gate)
+        {
+            if (IsRunning)
+                return false;
+
+            Publish(started);
+        }
+
+        _ = RunAsync(started);
         return true;
     }
 
-    /// <summary>Formats the latest failover test scorecard of an election as Markdown.</summary>
-    public string ToMarkdown(string election)
+    private async Task RunAsync(Scorecard card)
     {
-        var card = _cards[election];
-        var snapshot = monitors.SnapshotOf(election);
-        var rows =
-            card.Rows.Select(r => $"| {r.Fault} | {r.Gap} | {r.Overlap} | {Incidents.Markdown.Escape(r.Outcome)} |\n");
-        var name = Incidents.Markdown.Escape(election);
-        var store = Incidents.Markdown.Escape(snapshot.Store);
-        var nodeCount = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes");
-        var leaseDuration = DisplayFormat.Duration(snapshot.LeaseDuration);
-        var at = DisplayFormat.Iso(card.At);
-        return $"""
-            **{name}**: failover tests on {store}, {at}, {nodeCount}, lease duration {leaseDuration}
-
-            | Fault | Leaderless time (upper bound) | Two leaders | Result |
-            |---|---:|---|---|
-            {string.Concat(rows)}{(card.IsComplete ? "" : "\nThe tests are still running.\n")}
-            """;
-    }
-
-    private async Task RunAsync(string election, Scorecard card)
-    {
+        var election = card.Election;
         try
         {
             // Node addresses accumulate across the failover tests: a faulted node may drop off the member list and
@@ -82,23 +67,46 @@ internal sealed class Scorecards(
             foreach (var kind in CommandKind.Faults)
             {
                 await WaitUntilStableAsync(election);
-                card = card with { Rows = [.. card.Rows, await RunFaultAsync(election, kind, baseUrls)] };
-                _cards[election] = card;
-                monitors.Changed.Raise();
+                if (kind == CommandKind.Kill)
+                    await HandOverIfLeaderAsync(election);
+
+                var snapshot = monitors.SnapshotOf(election);
+                baseUrls.UnionWith(snapshot.Members.Select(m => NodeClient.FindBaseUrl(m.Address)).OfType<Uri>());
+                var row = await RunFaultAsync(snapshot, kind, baseUrls);
+                card = card with { Rows = [.. card.Rows, row], Setup = card.Setup ?? Describe(snapshot, baseUrls) };
+                Publish(card);
             }
         }
         catch (OperationCanceledException)
         {
-            card = card with
-            {
-                Rows = [.. card.Rows, new("Remaining tests", "–", "–", "skipped: the election did not stabilize")],
-            };
+            ScoreRow skipped = new("Remaining tests", "skipped: there was no stable leader with another candidate");
+            card = card with { Rows = [.. card.Rows, skipped] };
         }
         finally
         {
-            _cards[election] = card with { IsComplete = true };
-            monitors.Changed.Raise();
+            Publish(card with { EndedAt = clock.GetUtcNow() });
         }
+    }
+
+    private void Publish(Scorecard card)
+    {
+        _cards[card.Election] = card;
+        monitors.Changed.Raise();
+    }
+
+    private static string Describe(MonitorSnapshot snapshot, HashSet<Uri> polled) =>
+        $"{snapshot.Store} store, {DisplayFormat.Count(polled.Count, "node", "nodes")} polled, " +
+        $"lease duration {DisplayFormat.Duration(snapshot.LeaseDuration)}";
+
+    /// <summary>Killing this process would lose the scorecard, so another node must lead during that test.</summary>
+    private async Task HandOverIfLeaderAsync(string election)
+    {
+        if (!settings.CandidateOf(election).IsLeader)
+            return;
+
+        var resign = new CommandSubmission(election, CommandKind.Resign, null, null, FormNonces.Create());
+        await WaitForResultAsync((await runner.RunAsync(resign))?.Number);
+        await WaitUntilStableAsync(election);
     }
 
     /// <summary>Waits until the election has a stable leader and another candidate that can take over.</summary>
@@ -118,13 +126,12 @@ internal sealed class Scorecards(
         }
     }
 
-    private async Task<ScoreRow> RunFaultAsync(string election, CommandKind kind, HashSet<Uri> baseUrls)
+    private async Task<ScoreRow> RunFaultAsync(MonitorSnapshot snapshot, CommandKind kind, HashSet<Uri> baseUrls)
     {
-        var snapshot = monitors.SnapshotOf(election);
+        var election = snapshot.Election;
         // The injected fault must outlast the lease duration, or the leader might keep its lease.
         var seconds = CommandKind.Seconds.FirstOrDefault(
             s => s > snapshot.LeaseDuration.TotalSeconds * 1.5, CommandKind.Seconds[^1]);
-        baseUrls.UnionWith(snapshot.Members.Select(m => NodeClient.CommandUrl(m.Address)).OfType<Uri>());
         var recorder = new LeaderRecorder(election, [.. baseUrls], nodes, clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var recording = recorder.RunAsync(stop.Token);
@@ -136,18 +143,20 @@ internal sealed class Scorecards(
             await WaitUntilStableAsync(election);
             TimeSpan? duration = kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null;
             var submitted = await runner.RunAsync(
-                new CommandSubmission(election, kind, null, duration, FormNonces.Create()) { IsPolled = true });
+                new CommandSubmission(election, kind, null, duration, FormNonces.Create()), isPolled: true);
             var test = await WaitForResultAsync(submitted?.Number);
             if (test is null)
-                return new(kind.Title, "–", "–", "too many failover tests were running");
+                return new(kind.Title, "too many failover tests were running");
+            if (test.State == CommandState.Refused)
+                return new(CommandText.Title(test), CommandText.Result(test));
 
             // Keep recording which node leads, because the faulted node may recover and still act as the leader.
             test = await MeasureAsync(test, recorder, duration ?? snapshot.LeaseDuration);
-            return new(
-                CommandText.Title(test),
-                test.PolledGap is { } gap ? FailoverTestText.UpperBound(gap) : "–",
-                recorder.HasOverlap ? "**yes**" : "never",
-                CommandText.Result(test));
+            return new(CommandText.Title(test), CommandText.Result(test))
+            {
+                Gap = test.PolledGap is { } gap ? FailoverTestText.UpperBound(gap) : "–",
+                HasOverlap = recorder.LeaderObserved.IsCompleted ? recorder.HasOverlap : null,
+            };
         }
         finally
         {
@@ -188,12 +197,3 @@ internal sealed class Scorecards(
         return test;
     }
 }
-
-/// <summary>The results of running all failover tests in sequence. Some tests may not have finished yet.</summary>
-internal sealed record Scorecard(DateTimeOffset At, IReadOnlyList<ScoreRow> Rows, bool IsComplete);
-
-/// <summary>
-/// The result of one failover test: an upper bound of the leaderless time, which comes from polling, whether two
-/// leaders overlapped, and the outcome.
-/// </summary>
-internal sealed record ScoreRow(string Fault, string Gap, string Overlap, string Outcome);

@@ -12,14 +12,36 @@ internal static class MemberLiveness
     /// Whether a member has missed its heartbeats, which are sent once per lease duration, for two lease durations. A
     /// heartbeat's age is measured against the newest heartbeat of any member, because the clocks of the store and the
     /// election page may differ. That comparison cannot detect that all members are unresponsive, so the page's clock
-    /// also counts, with a minute of tolerance.
+    /// also counts, with a minute of tolerance. A member that this page has killed is unresponsive immediately.
     /// </summary>
     public static bool IsUnresponsive(this MonitorSnapshot snapshot, Member member, DateTimeOffset now)
     {
+        // While a killed leader holds the lease, the probes report it, with the time until the failover.
+        if (snapshot.Killed.Contains(member.Id) && !snapshot.IsLedBy(member))
+            return true;
+
         var timeout = HeartbeatTimeout(snapshot);
         var knownUntil = snapshot is { Outage: not null, LastResponseAt: { } lastResponseAt } ? lastResponseAt : now;
         return snapshot.NewestHeartbeat - member.LastHeartbeat > timeout ||
             knownUntil - member.LastHeartbeat > timeout + ClockTolerance;
+    }
+
+    /// <summary>
+    /// Whether a member's term has ended since its last heartbeat. That heartbeat can be older than the term, and then
+    /// still says "follower" of a process that has died as the leader.
+    /// </summary>
+    public static bool IsFormerLeader(this MonitorSnapshot snapshot, Member member)
+    {
+        if (snapshot.IsLedBy(member))
+            return false;
+        if (member.Role == Role.Leader)
+            return true;
+
+        var vacancy = snapshot.Vacancy ?? snapshot.PreviousVacancy;
+        if (vacancy?.PreviousLeader?.Matches(member.Id) == true && vacancy.Since > member.LastHeartbeat)
+            return true;
+
+        return snapshot.History.Any(next => next.PreviousNode == member.Id.NodeId && next.At > member.LastHeartbeat);
     }
 
     /// <summary>When the leader stopped responding to probes, or null if it responds or never did.</summary>

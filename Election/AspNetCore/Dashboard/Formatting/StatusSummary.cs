@@ -95,7 +95,7 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
             return Suspect(snapshot, leader, symptom, "Failover occurs within", failoverBy, now);
         }
 
-        // The leader has renewed since it denied leading, so the probe was about another of the node's elections.
+        // The leader has renewed since it denied leading, so another node with the same address has responded.
         if (snapshot.SeesRenewals && hasSteppedDown)
             return HasLeader(snapshot, leader, now);
 

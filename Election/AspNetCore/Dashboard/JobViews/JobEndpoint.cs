@@ -1,4 +1,3 @@
-using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.Commands;
 using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Components.Jobs;
@@ -21,9 +20,8 @@ internal static class JobEndpoint
         string? election = http.Request.Query[CommandSubmission.ElectionField];
         string? name = http.Request.Query[CommandSubmission.JobField];
         await monitors.RecordViewAsync();
-        var session = page.Get<AdminSession>();
-        var key = await session.GetKeyAsync(http);
-        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, page);
+        var isAdmin = await page.IsAdminAsync(http);
+        var receipt = isAdmin ? await CommandReceipt.ReadAsync(http, page) : null;
         // The replica that rendered the link may know of a job that this one has not read yet.
         if (FindSnapshot()?.HasJob(name) == false)
             await monitors.RefreshAsync(election);
@@ -41,8 +39,7 @@ internal static class JobEndpoint
             (nameof(JobPage.Job), job.WithCountsOf(runs)),
             (nameof(JobPage.Runs), runs),
             (nameof(JobPage.Now), now),
-            (nameof(JobPage.Key), key),
-            (nameof(JobPage.HasAccessEnded), session.IsExpiredKey(http.Request.Headers[CommandEndpoints.KeyHeader])),
+            (nameof(JobPage.IsAdmin), isAdmin),
             (nameof(JobPage.Receipt), receipt?.Text));
 
         MonitorSnapshot? FindSnapshot() => monitors.Snapshots.FirstOrDefault(each => each.Election == election);

@@ -1,5 +1,4 @@
 using AspireElection.Dashboard.Timeline;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AspireElection.Dashboard.Live;
 
@@ -26,18 +25,6 @@ internal static class LiveUpdates
             "/live",
             PageEndpoints.ToDelegate(http =>
                 StreamAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
-
-    /// <summary>
-    /// Shrinks the socket send buffer. By default, the operating system buffers megabytes for a client that does not
-    /// read, so a stalled client would go undetected for minutes.
-    /// </summary>
-    public static void LimitSendBuffer(SocketTransportOptions options) => options.CreateBoundListenSocket = endpoint =>
-    {
-        // Accepted sockets inherit the buffer size of the listening socket.
-        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-        socket.SendBufferSize = 2 * ChunkSize;
-        return socket;
-    };
 
     private static async Task<IResult> StreamAsync(
         HttpContext http, LiveBoards boards, IHostApplicationLifetime lifetime)

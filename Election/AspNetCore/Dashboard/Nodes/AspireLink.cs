@@ -7,12 +7,15 @@ namespace AspireElection.Dashboard.Nodes;
 /// <param name="workers">The resource name of the nodes in the AppHost, or null if it is unknown.</param>
 internal sealed class AspireLink(Uri? dashboard, string? workers = null)
 {
-    /// <summary>Returns null unless the text is an HTTP or HTTPS URL without credentials or a token.</summary>
-    public static Uri? ParseAddress(string? text) =>
-        Uri.TryCreate(text, UriKind.Absolute, out var uri) &&
-        uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }
-            ? uri
-            : null;
+    private const string WorkersVariable = "ASPIRE_WORKER_RESOURCE";
+
+    /// <summary>Ignores an address that is not an HTTP or HTTPS URL, or that has credentials or a token.</summary>
+    public static AspireLink From(IConfiguration? configuration)
+    {
+        var isValid = Uri.TryCreate(configuration?[AppHostProtocol.DashboardVariable], UriKind.Absolute, out var uri)
+            && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" };
+        return new(isValid ? uri : null, configuration?[WorkersVariable] is { Length: > 0 } name ? name : null);
+    }
 
     public string? Trace(string id) => Resolve($"/traces/detail/{id}");
 

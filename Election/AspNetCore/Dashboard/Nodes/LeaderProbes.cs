@@ -3,8 +3,8 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// Probes the leaders twice per second while the election page has viewers. The store reveals a dead leader only when
-/// its lease expires, and never the time of its death.
+/// Probes the leaders twice per second while a page with failover tests has viewers. The store reveals a dead leader
+/// only when its lease expires, and never the time of its death.
 /// </summary>
 internal sealed class LeaderProbes(
     PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
@@ -14,22 +14,18 @@ internal sealed class LeaderProbes(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // The nodes of an application that embeds the election page do not serve the worker endpoints that a probe
-        // calls.
-        if (settings.IsEmbedded)
+        if (!settings.HasFailoverTests)
             return;
+
         try
         {
             while (true)
             {
                 await monitors.Viewers.WaitForViewerAsync(stoppingToken);
-                var leadersByUrl = monitors.Snapshots.Where(p =>
-                    NodeClient.QueryUrl(p.Leader?.Address, settings) is not null)
+                var probes = monitors.Snapshots.Where(snapshot => settings.TokenOf(snapshot.Election) is not null)
                     .Take(MaxLeaders)
-                    .GroupBy(p => NodeClient.QueryUrl(p.Leader!.Address, settings)!);
-                await Task.WhenAll(
-                    leadersByUrl.Select(p => ProbeAsync(p.Key, [.. p], stoppingToken))
-                        .Append(Task.Delay(ProbeInterval, clock, stoppingToken)));
+                    .Select(snapshot => ProbeAsync(snapshot, stoppingToken));
+                await Task.WhenAll(probes.Append(Task.Delay(ProbeInterval, clock, stoppingToken)));
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -38,11 +34,13 @@ internal sealed class LeaderProbes(
         }
     }
 
-    private async Task ProbeAsync(Uri baseUrl, MonitorSnapshot[] elections, CancellationToken stoppingToken)
+    private async Task ProbeAsync(MonitorSnapshot snapshot, CancellationToken stoppingToken)
     {
+        if (snapshot.Leader is not { } leader || NodeClient.FindBaseUrl(leader.Address) is not { } baseUrl)
+            return;
+
         var sentAt = clock.GetUtcNow();
-        var result = await nodes.ProbeAsync(baseUrl, stoppingToken);
-        foreach (var snapshot in elections)
-            monitors.RecordProbe(snapshot.Election, snapshot.Leader!.Term, sentAt, result);
+        var (result, _) = await nodes.ProbeAsync(baseUrl, snapshot.Election, stoppingToken);
+        monitors.RecordProbe(snapshot.Election, leader.Term, sentAt, result);
     }
 }

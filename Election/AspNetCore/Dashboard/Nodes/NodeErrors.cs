@@ -2,26 +2,34 @@ using System.Net;
 
 namespace AspireElection.Dashboard.Nodes;
 
-/// <summary>Describes why a worker did not accept a command, without quoting its untrusted response.</summary>
+/// <summary>Describes why a node did not accept a command, without quoting its untrusted response.</summary>
 internal static class NodeErrors
 {
-    public static string NotLoopback(string? address) => $"the address {address ?? "(none)"} is not a loopback address";
+    public const string NotLeader = "rejected: the node is not the leader";
+
+    public static string NotLoopback(string? address) => address is null
+        ? "not sent: the node has no address"
+        : $"not sent: the address {address} is not a loopback address";
 
     public static string Rejection(HttpStatusCode status) => status switch
     {
-        HttpStatusCode.Conflict => "rejected: the node is not the leader (409)",
+        HttpStatusCode.Conflict => NotLeader,
         HttpStatusCode.Unauthorized =>
-            $"rejected: the node and the election page have different values of {PageSettings.WorkersToken} (401)",
-        HttpStatusCode.NotFound => $"rejected: the node was started without {PageSettings.WorkersToken} (404)",
+            "rejected: the node has another token than this page, or another process has taken its address",
         _ => $"rejected: the node returned HTTP {(int)status}",
     };
 
     public static string Describe(Exception exception, Uri baseUrl) => exception switch
     {
-        HttpRequestException { StatusCode: { } status } =>
-            $"{baseUrl.Authority} returned HTTP {(int)status}, which is not a worker's response",
+        HttpRequestException { StatusCode: HttpStatusCode.NotFound } =>
+            $"{baseUrl.Authority} has no failover tests; it needs AddFailoverTests with a token, and MapFailoverTests",
+        HttpRequestException { StatusCode: >= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest } =>
+            $"{baseUrl.Authority} redirected the request; if it redirects to HTTPS, list its HTTPS URL first",
+        HttpRequestException { StatusCode: { } status } => $"{baseUrl.Authority} returned HTTP {(int)status}",
         HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } =>
             $"{baseUrl.Authority} refused the connection",
+        HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } =>
+            $"the TLS handshake with {baseUrl.Authority} failed; check that its certificate is trusted",
         OperationCanceledException => $"{baseUrl.Authority} timed out",
         _ => $"{baseUrl.Authority} returned an invalid response",
     };

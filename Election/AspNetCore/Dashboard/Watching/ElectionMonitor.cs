@@ -6,8 +6,8 @@ using AspireElection.Timing;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>
-/// Maintains the latest snapshot of one election by reading the store without joining the election. The election page
-/// renders the snapshot and therefore never waits for the store.
+/// Maintains the latest snapshot of one election by reading the store. The election page renders the snapshot and
+/// therefore never waits for the store.
 /// </summary>
 internal sealed class ElectionMonitor(
     string election, string kind, TimeProvider clock, ChangeSignal changed, ViewerActivity viewers, ILogger logger)
@@ -80,11 +80,19 @@ internal sealed class ElectionMonitor(
         return reads;
     }
 
-    /// <summary>Records that a failover test has just killed the leader of a term.</summary>
-    public void RecordKill(long term)
+    /// <summary>Records that a failover test has just killed a process, which led the given term or none.</summary>
+    public void RecordKill(CandidateId node, long? term)
     {
         lock (_gate)
-            _history.MarkKilled(term, clock.GetUtcNow());
+        {
+            if (term is { } led)
+                _history.MarkKilled(led, clock.GetUtcNow());
+
+            var listed = _snapshot.Killed.Where(killed => _snapshot.Members.Any(member => member.Id == killed));
+            Volatile.Write(ref _snapshot, _snapshot with { Killed = [.. listed, node] });
+        }
+
+        changed.Raise();
     }
 
     /// <summary>Records the result of probing the leader of a term.</summary>
@@ -158,8 +166,9 @@ internal sealed class ElectionMonitor(
                 // A heartbeat far in the future is discarded, because it would make all other members look
                 // unresponsive.
                 var latest = clock.GetUtcNow() + MaxClockSkew;
+                var others = members.Where(member => !IsOwnObserver(member));
                 members = WithoutOldIncarnations(
-                    [.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
+                    [.. others.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
                 var reports = ProblemReporter.Read(work.Commands).ToList();
                 Apply(
                     StoreRead.Lists,
@@ -264,6 +273,14 @@ internal sealed class ElectionMonitor(
         one.Count == other.Count
         && one.Zip(other).All(p =>
             p.First with { Steps = p.Second.Steps } == p.Second && p.First.Steps.SequenceEqual(p.Second.Steps));
+
+    /// <summary>
+    /// Whether a member is the observer that serves this page, or did before a restart. Listing it would make an
+    /// election without workers look alive.
+    /// </summary>
+    private bool IsOwnObserver(Member member) =>
+        LocalCandidate is { Context.Node.IsObserver: true } own &&
+        member.Role == Role.Observer && member.Id.NodeId == own.Id.NodeId;
 
     /// <summary>
     /// Removes the previous incarnations of restarted nodes, which are those with no heartbeat since the newest

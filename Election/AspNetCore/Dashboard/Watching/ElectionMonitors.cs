@@ -33,7 +33,7 @@ internal sealed class ElectionMonitors : BackgroundService
             .. settings.Elections.Select(e =>
                 new ElectionMonitor(e, settings.StoreKindOf(e), clock, Changed, Viewers, logger)
                 {
-                    LocalCandidate = settings.LocalCandidate?.Invoke(e),
+                    LocalCandidate = settings.CandidateOf(e),
                 }),
         ];
     }
@@ -82,8 +82,8 @@ internal sealed class ElectionMonitors : BackgroundService
         _monitors.First(w => w.Snapshot.Election == election).RecordProbe(term, sentAt, result);
 
     /// <inheritdoc cref="ElectionMonitor.RecordKill"/>
-    public void RecordKill(string election, long term) =>
-        _monitors.First(w => w.Snapshot.Election == election).RecordKill(term);
+    public void RecordKill(string election, CandidateId node, long? term) =>
+        _monitors.First(w => w.Snapshot.Election == election).RecordKill(node, term);
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(_monitors.Select(w => w.RunAsync(_storeOf(w.Snapshot.Election), stoppingToken)));

@@ -24,7 +24,7 @@ public sealed record LeaderLiveness(
 
     /// <summary>
     /// Whether the node was seen leading shortly before <see cref="EndedAt"/>. Otherwise it may have stepped down much
-    /// earlier, because probes cover only one election and pause while the page has no viewers.
+    /// earlier, because probes pause while the page has no viewers.
     /// </summary>
     internal bool LedUntilEnd => HasConfirmedLeadership && UnresponsiveSince - RespondedAt <= MaxProbeSpacing;
 
@@ -59,9 +59,7 @@ internal enum ProbeResult
     /// <summary>The probed node reported that it is the leader.</summary>
     Leader,
 
-    /// <summary>
-    /// The probed node is not the leader of its first registered election, which is the only one that the probe covers.
-    /// </summary>
+    /// <summary>The probed node reported that it is not the leader.</summary>
     NotLeader,
 
     /// <summary>The node, or a proxy, responded with a status that says nothing about its role.</summary>

@@ -91,6 +91,9 @@ public sealed record MonitorSnapshot(string Election, string Store)
     /// <summary>When the last outage ended, or null if there was none.</summary>
     internal DateTimeOffset? RecoveredAt { get; init; }
 
+    /// <summary>The processes that this page has killed. The store lists them until their records expire.</summary>
+    internal IReadOnlyList<CandidateId> Killed { get; init; } = [];
+
     /// <summary>Whether the members and the jobs have ever been read.</summary>
     internal bool HasLists { get; init; }
 

@@ -12,6 +12,8 @@ namespace AspireElection.Hosting;
 internal sealed class FaultInjectingStore(IElectionStore store, InjectedFaults faults)
     : DelegatingStore(store.Kind), ILeaseStore
 {
+    public IElectionStore Inner => store;
+
     public override string Promise => store.Promise;
 
     /// <summary>The inner store's capabilities, which may grow when it connects. None may bypass the faults.</summary>

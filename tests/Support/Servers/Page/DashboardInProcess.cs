@@ -1,54 +1,71 @@
-using AspireElection.Dashboard;
-using AspireElection.Dashboard.Live;
-using AspireElection.DemoPlumbing;
-using AspireElection.DemoPlumbing.Page;
 using AspireElection.Hosting;
 using AspireElection.ServiceDefaults;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Configuration;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Page;
 
 /// <summary>
-/// Hosts the standalone election page in the test process, on a free port, with the store that the test supplies.
+/// An application in the test process that embeds the election page. It is an observer, unless its configuration says
+/// otherwise. <c>DASHBOARD_ADMIN_TOKEN</c> gives the page a policy, which <c>/admin?token=</c> satisfies.
 /// </summary>
 internal sealed class DashboardInProcess : IAsyncDisposable
 {
+    private const string Cookie = "admin";
+    private const int SendBufferSize = 64 * 1024;
+
     private readonly WebApplication _app;
+    private int _subscriberCount;
 
-    private DashboardInProcess(
-        DashboardSettings settings, IElectionStore? store, Dictionary<string, string?> environment)
+    private DashboardInProcess(string folder, IElectionStore? store, string[] variables)
     {
-        var builder = WebApplication.CreateBuilder(StartArguments.DisableConfigReload);
-        builder.Configuration.AddInMemoryCollection(environment);
+        var builder = WebApplication.CreateBuilder(
+        [
+            "hostBuilder:reloadConfigOnChange=false",
+            "AspireElection:NodeId=page",
+            "AspireElection:Observer=true",
+            "AspireElection:WarmUp=false",
+            .. variables,
+        ]);
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
         builder.AddServiceDefaults();
-        Demo.Apply(settings, builder);
-        if (store is not null)
-            builder.Services.AddSingleton(_ => store);
+        builder.Services.Configure<SocketTransportOptions>(LimitSendBuffer);
+        foreach (var name in (builder.Configuration["LOCK_NAME"] ?? "leader-election-demo").Split(','))
+        {
+            var election = builder.AddElection(name).AddFailoverTests(builder.Configuration["ELECTION_ADMIN_TOKEN"]);
+            if (store is null)
+                election.UseFile(folder);
+            else
+                election.UseStore(store);
+        }
 
+        var token = builder.Configuration["DASHBOARD_ADMIN_TOKEN"];
+        builder.Services.AddAuthorizationBuilder().AddPolicy("admins", policy => policy.RequireAssertion(
+            context => context.Resource is HttpContext http && http.Request.Cookies[Cookie] == token));
         _app = builder.Build();
-        Demo.UseHostSettings(_app);
-        _app.MapDefaultEndpoints().MapElectionDashboard("/");
+        _app.Use(CountSubscribersAsync);
+        _app.MapGet("/admin", (HttpResponse response, string token) => response.Cookies.Append(Cookie, token));
+        _app.MapFailoverTests();
+        _app.MapDefaultEndpoints().MapElectionDashboard("/", token is null ? null : "admins").AllowAnonymous();
     }
 
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
 
     public IServiceProvider Services => _app.Services;
 
-    /// <summary>The number of live update subscribers.</summary>
-    public int SubscriberCount => _app.Services.GetRequiredService<ElectionPage>().Get<LiveBoards>().SubscriberCount;
+    /// <summary>The number of requests for live updates that the server is responding to.</summary>
+    public int SubscriberCount => Volatile.Read(ref _subscriberCount);
 
-    /// <summary>Starts the page with the given environment variables (<c>NAME=value</c>).</summary>
+    /// <summary>Starts the page with the given settings (<c>NAME=value</c>), on a store or else on a folder.</summary>
     public static async Task<DashboardInProcess> StartAsync(
-        string folder, TimeSpan commandTimeout, IElectionStore? store = null, params string[] variables)
+        string folder, IElectionStore? store = null, params string[] variables)
     {
-        var problems = new List<string>();
-        var environment = variables.ToDictionary(v => v.Split('=', 2)[0], string? (v) => v.Split('=', 2)[1]);
-        environment.TryAdd("DASHBOARD_USED_LINKS", "none");
-        var settings = DashboardSettings.Read(["--lock-dir", folder], environment.GetValueOrDefault, problems);
-        Assert.Empty(problems);
-        var dashboard = new DashboardInProcess(settings! with { CommandTimeout = commandTimeout }, store, environment);
+        var dashboard = new DashboardInProcess(folder, store, variables);
         await dashboard._app.StartAsync();
         dashboard.Http.BaseAddress = new Uri(dashboard._app.Urls.Single());
         return dashboard;
@@ -76,5 +93,27 @@ internal sealed class DashboardInProcess : IAsyncDisposable
         Http.Dispose();
         await _app.StopAsync();
         await _app.DisposeAsync();
+    }
+
+    /// <summary>By default, the operating system buffers megabytes for a client that does not read.</summary>
+    private static void LimitSendBuffer(SocketTransportOptions options) => options.CreateBoundListenSocket = endpoint =>
+    {
+        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+        socket.SendBufferSize = SendBufferSize;
+        return socket;
+    };
+
+    private async Task CountSubscribersAsync(HttpContext http, RequestDelegate next)
+    {
+        var count = http.Request.Path == "/live" ? 1 : 0;
+        Interlocked.Add(ref _subscriberCount, count);
+        try
+        {
+            await next(http);
+        }
+        finally
+        {
+            Interlocked.Add(ref _subscriberCount, -count);
+        }
     }
 }

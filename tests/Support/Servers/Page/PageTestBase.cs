@@ -26,9 +26,6 @@ public abstract class PageTestBase : IAsyncLifetime
 
     protected IElectionStore Memory => field ??= Own(new InProcessStore(BootClock.Instance));
 
-    /// <summary>On saturated cores, a worker can take longer for a command than the page's default allows.</summary>
-    protected virtual TimeSpan CommandTimeout => TimeSpan.FromSeconds(30);
-
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
@@ -60,10 +57,11 @@ public abstract class PageTestBase : IAsyncLifetime
 
     private protected async Task<DashboardInProcess> DashboardAsync(
         IElectionStore? store = null, params string[] variables) =>
-        Own(await DashboardInProcess.StartAsync(Folder, CommandTimeout, store, variables));
+        Own(await DashboardInProcess.StartAsync(Folder, store, variables));
 
-    private protected Task<DashboardInProcess> AdminDashboardAsync(IElectionStore? store = null) =>
-        DashboardAsync(store, $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+    private protected Task<DashboardInProcess> AdminDashboardAsync(
+        IElectionStore? store = null, params string[] variables) => DashboardAsync(
+        store, [$"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}", .. variables]);
 
     protected T Own<T>(T owned)
         where T : IAsyncDisposable

@@ -3,10 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Tests.Page;
 
-/// <summary>
-/// Simulates a browser user of the election page. It stores the admin key that the admin link issues and does not
-/// follow redirects.
-/// </summary>
+/// <summary>Simulates a user of the election page whose browser keeps cookies and follows no redirects.</summary>
 internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposable
 {
     private HttpClient? _http;
@@ -18,60 +15,39 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
         Timeout = TimeSpan.FromSeconds(90),
     };
 
-    /// <summary>The admin key, or an empty string if the visitor has no access.</summary>
-    public string Key { get; set; } = "";
+    public async Task SignInAsync(string token) =>
+        await Http.GetStringAsync($"/admin?token={Uri.EscapeDataString(token)}");
 
-    public async Task<HttpStatusCode> OpenAsync(string token)
-    {
-        using var response = await Http.GetAsync($"/admin?token={Uri.EscapeDataString(token)}");
-        Assert.False(response.Headers.Contains("Set-Cookie"), "A cookie would be sent to every port of this host.");
-        if (response.IsSuccessStatusCode)
-            Key = Value(await response.Content.ReadAsStringAsync(), "key");
-        return response.StatusCode;
-    }
-
-    /// <summary>
-    /// Gets the failover test forms as the page's script does. Returns an empty string if the visitor has no admin
-    /// access.
-    /// </summary>
+    /// <summary>Gets the section with the forms, as the page's script does.</summary>
     public async Task<string> FormsAsync(string range = "15m")
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"/drills?range={range}");
-        request.Headers.TryAddWithoutValidation("Election-Admin", Key);
-        using var response = await Http.SendAsync(request);
-        Assert.Equal(Key.Length == 0 ? HttpStatusCode.Forbidden : HttpStatusCode.OK, response.StatusCode);
+        using var response = await Http.GetAsync($"/drills?range={range}");
         return await response.Content.ReadAsStringAsync();
     }
 
     /// <summary>Fills in and submits the failover test form.</summary>
-    public async Task<(HttpStatusCode Status, string Text)> SendAsync(
-        string kind, string node = "leader", string? host = null, string? key = null)
+    public async Task<(HttpStatusCode Status, string Text)> SendAsync(string kind, string node = "leader")
     {
-        using var response = await SendAsync(Fields(await FormsAsync(), kind, node, key), host);
-        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+        using var response = await SendAsync(Fields(await FormsAsync(), kind, node));
+        return (response.StatusCode, WebUtility.HtmlDecode(await response.Content.ReadAsStringAsync()));
     }
 
     /// <summary>Returns the fields that a browser would submit for a failover test form.</summary>
-    public static Dictionary<string, string> Fields(
-        string forms, string kind, string node = "leader", string? key = null) => new()
-        {
-            ["key"] = key ?? Value(forms, "key"),
-            ["number"] = Value(forms, "number") is { Length: > 0 } number ? number : new string('0', 32),
-            ["range"] = Value(forms, "range"),
-            ["election"] = "leader-election-demo",
-            ["drill"] = kind,
-            ["node"] = node,
-            ["for"] = "5",
-            ["job"] = "stale-members",
-        };
-
-    public async Task<HttpResponseMessage> SendAsync(Dictionary<string, string> fields, string? host = null)
+    public static Dictionary<string, string> Fields(string forms, string kind, string node = "leader") => new()
     {
-        using var request =
-            new HttpRequestMessage(HttpMethod.Post, "/drills") { Content = new FormUrlEncodedContent(fields) };
-        if (host is not null)
-            request.Headers.Host = host;
-        return await Http.SendAsync(request);
+        ["number"] = Value(forms, "number") is { Length: > 0 } number ? number : new string('0', 32),
+        ["range"] = Value(forms, "range"),
+        ["election"] = "leader-election-demo",
+        ["drill"] = kind,
+        ["node"] = node,
+        ["for"] = "5",
+        ["job"] = "stale-members",
+    };
+
+    public async Task<HttpResponseMessage> SendAsync(Dictionary<string, string> fields)
+    {
+        using var form = new FormUrlEncodedContent(fields);
+        return await Http.PostAsync("/drills", form);
     }
 
     public void Dispose() => _http?.Dispose();
