@@ -123,7 +123,6 @@ services:
       <<: *environment
       OTEL_SERVICE_NAME: dashboard
       ASPIRE_DASHBOARD_LINK: http://localhost:18888
-      DASHBOARD_WORKER_HOSTS: worker-1,worker-2,worker-3
     ports:
       - 127.0.0.1:8080:8080
 

@@ -11,7 +11,8 @@ internal sealed partial class ReplicaWatcher(ILeaderElection election, ILogger<R
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             // A killed process remains a member until its heartbeats are overdue, even after its replica has restarted.
-            var replicas = election.LiveMembers.Select(member => member.Id.NodeId).Distinct();
+            var replicas = election.LiveMembers.Where(member => member.Role != Role.Observer)
+                .Select(member => member.Id.NodeId).Distinct();
             var current = string.Join(", ", replicas.Order());
             if (current != known)
                 LogReplicas(logger, current);

@@ -10,7 +10,7 @@ internal sealed partial class Report
         stopping.ThrowIfCancellationRequested();
         var logger = context.Services.GetRequiredService<ILogger<Report>>();
         var members = context.Services.GetRequiredService<ILeaderElection>().LiveMembers;
-        var replicas = members.DistinctBy(member => member.Id.NodeId).Count();
+        var replicas = members.Where(member => member.Role != Role.Observer).DistinctBy(m => m.Id.NodeId).Count();
         LogReport(logger, replicas, context.Term.Token);
         return Task.CompletedTask;
     }

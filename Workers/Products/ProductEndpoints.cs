@@ -11,8 +11,11 @@ internal static class ProductEndpoints
     public static void MapProducts(this IEndpointRouteBuilder app) => app.MapGet("/products", GetAsync);
 
     private static async Task<IResult> GetAsync(
-        [FromServices] WarmCache<Product[]> cache, CancellationToken cancellationToken)
+        [FromServices] WarmCache<Product[]>? cache, CancellationToken cancellationToken)
     {
+        if (cache is null)
+            return Unavailable("This worker has no cache; set ConnectionStrings__redis and DATABASE_URL");
+
         try
         {
             var cached = await cache.GetEntryAsync(cancellationToken);
@@ -23,9 +26,10 @@ internal static class ProductEndpoints
             when (exception is DbException or SocketException or TimeoutException or OperationCanceledException)
         {
             // The database is unavailable or has lost its tables, or the worker is stopping.
-            return Results.Text(
-                "The cache is not warm yet; see the job cache-warming\n",
-                statusCode: StatusCodes.Status503ServiceUnavailable);
+            return Unavailable("The cache is not warm yet; see the job cache-warming");
         }
     }
+
+    private static IResult Unavailable(string reason) =>
+        Results.Text($"{reason}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
 }

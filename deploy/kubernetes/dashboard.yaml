@@ -45,10 +45,6 @@ spec:
                   optional: true
             - name: OTEL_SERVICE_NAME
               value: dashboard
-            # The page queries workers for their version and store latency only at these addresses. Set this to your
-            # cluster's pod CIDR.
-            - name: DASHBOARD_WORKER_HOSTS
-              value: 10.244.0.0/16
           ports:
             - name: http
               containerPort: 8080

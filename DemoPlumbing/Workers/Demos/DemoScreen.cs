@@ -1,6 +1,4 @@
-using AspireElection.Workers.Output;
-
-namespace AspireElection.Workers.Demos;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>
 /// Prints the output of several nodes to one terminal, with a prefix and, if supported, a color per node.
@@ -10,10 +8,6 @@ internal sealed class DemoScreen(LineWriter lines, bool useColors)
     private const string Bold = "1";
 
     private static readonly string[] Colors = ["36", "33", "35", "32", "34"];
-
-    /// <summary>Whether to use colors: the output is a terminal and NO_COLOR is not set.</summary>
-    public static bool UseColors =>
-        Terminal.SupportsColor && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
     /// <summary>Prints a line of the demo's narration.</summary>
     public void Narrate(string text) => lines.Write(Colorize($"▶ {text}", Bold));

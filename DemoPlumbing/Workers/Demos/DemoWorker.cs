@@ -2,9 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
-using AspireElection.Workers.Settings;
 
-namespace AspireElection.Workers.Demos;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>A worker of the file demo: another instance of this application, running as a child process.</summary>
 internal sealed class DemoWorker : IDisposable
@@ -69,7 +68,7 @@ internal sealed class DemoWorker : IDisposable
         foreach (var flag in flags)
             info.ArgumentList.Add(flag);
         // Settings inherited from the user's shell would change how the demo behaves.
-        foreach (var setting in SettingsTable.All)
+        foreach (var setting in Setting.OfWorker)
             info.Environment.Remove(setting.Variable);
         return new DemoWorker(number, info, screen);
     }

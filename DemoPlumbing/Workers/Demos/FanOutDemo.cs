@@ -1,8 +1,8 @@
 using System.Globalization;
-using AspireElection.Hosting;
+using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 
-namespace AspireElection.Workers.Demos;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>
 /// A demo with five nodes in one process. It shows heartbeats and acknowledgements, a leader that stops, and a leader
@@ -50,9 +50,7 @@ internal static class FanOutDemo
             screen.Narrate(
                 $"The leader {second.Candidate.Id.NodeId} becomes unresponsive: its renewals fail, " +
                 "and its heartbeats stop.");
-            // A paused leader would release its lease when its trust window ends, before the followers had missed
-            // heartbeats for long. Cutting the leader off from the store prevents the release.
-            second.Faults.Cut(LeaseDuration * 3);
+            second.Store.Disconnect();
             start = clock.GetTimestamp();
             await WaitUntilAsync(
                 () => nodes.Exists(n => n != second && n.Candidate.Role == Role.Candidate), clock, stopping);
@@ -75,17 +73,14 @@ internal static class FanOutDemo
         catch (TimeoutException)
         {
             screen.Narrate($"No node took over within {WaitTimeout.TotalSeconds:0} s.");
-            return WorkerExit.StartupFailedExitCode;
+            return ExitCodes.Failed;
         }
         finally
         {
             screen.Narrate("Stopping all nodes.");
             // Stop the followers first, so that none is elected just before it stops.
             foreach (var node in nodes.OrderBy(n => n.Candidate.IsLeader))
-            {
                 await node.Candidate.StopAsync(CancellationToken.None);
-                node.Faults.Dispose();
-            }
 
             listener.Dispose();
             await printing;
@@ -104,8 +99,8 @@ internal static class FanOutDemo
         };
         options.Callbacks.BecameFollower = leader => screen.WriteNodeLine(number, $"👥 follows {leader.NodeId}");
         options.Callbacks.LostLeadership = (_, reason) => screen.WriteNodeLine(number, $"⚠️ lost leadership: {reason}");
-        var faults = new InjectedFaults(clock);
-        return new DemoNode(number, new Candidate(Election, new FaultInjectingStore(store, faults), options), faults);
+        var connection = new StoreConnection(store);
+        return new DemoNode(number, new Candidate(Election, connection, options), connection);
     }
 
     /// <summary>
@@ -161,5 +156,21 @@ internal static class FanOutDemo
     private static string Milliseconds(TimeSpan duration) =>
         string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0} ms");
 
-    private sealed record DemoNode(int Number, Candidate Candidate, InjectedFaults Faults);
+    private sealed record DemoNode(int Number, Candidate Candidate, StoreConnection Store);
+
+    /// <summary>One node's access to the shared store.</summary>
+    private sealed class StoreConnection(IElectionStore store) : DelegatingStore(store.Kind)
+    {
+        private volatile bool _isDisconnected;
+
+        public override string Promise => store.Promise;
+
+        public void Disconnect() => _isDisconnected = true;
+
+        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+        protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) => _isDisconnected
+            ? throw new StoreUnavailableException("the demo has disconnected this node")
+            : Task.FromResult(store);
+    }
 }

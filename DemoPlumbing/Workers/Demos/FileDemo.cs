@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Workers.Demos;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>
 /// A demo with three worker processes that share a folder. It stops the leader, and another worker takes over.
@@ -64,7 +64,7 @@ internal static class FileDemo
             succeeded
                 ? "All workers exited cleanly, and their folder was deleted."
                 : "The demo failed; see the output above.");
-        return succeeded ? 0 : WorkerExit.StartupFailedExitCode;
+        return succeeded ? 0 : ExitCodes.Failed;
     }
 
     private static bool TryDelete(DirectoryInfo folder, DemoScreen screen)

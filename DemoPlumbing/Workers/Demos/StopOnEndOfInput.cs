@@ -1,4 +1,4 @@
-namespace AspireElection.Workers.Demos;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>
 /// Stops a demo worker gracefully when the demo closes the worker's standard input. This replaces SIGTERM on Windows,

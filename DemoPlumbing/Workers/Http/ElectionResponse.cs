@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Text.Json.Serialization;
 using AspireElection.Jobs;
 
-namespace AspireElection.Workers.Http;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>An election in the response to <c>GET /election</c>.</summary>
 internal sealed record ElectionResponse(
@@ -43,7 +43,7 @@ internal sealed record ElectionResponse(
         snapshot.Transitions,
         [.. snapshot.Members.Select(m => new MemberResponse(
             m.Id.NodeId, m.Id.InstanceId, m.Address, FormatRole(m.Role),
-            m.Priority == Member.StandbyPriority ? null : m.Priority, m.Term, m.Joined, m.LastHeartbeat,
+            m.IsStandby ? null : m.Priority, m.Term, m.Joined, m.LastHeartbeat,
             m.IsStandby))],
         s_version,
         snapshot.StoreRoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 3) : null,
@@ -98,11 +98,3 @@ internal sealed record JobResponse(
 
     private static string? Hide(string? error) => error is null ? null : "not shown";
 }
-
-/// <summary>
-/// Source-generated JSON serialization for the status endpoints. With reflection, a process's first response would
-/// exceed its latency target.
-/// </summary>
-[JsonSerializable(typeof(ElectionResponse[]))]
-[JsonSerializable(typeof(JobResponse[]))]
-internal sealed partial class AnswersJson : JsonSerializerContext;

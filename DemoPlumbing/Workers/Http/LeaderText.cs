@@ -1,4 +1,4 @@
-namespace AspireElection.Workers.Http;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>Formats the sentence that <c>GET /</c> returns about the current leader.</summary>
 internal static class LeaderText

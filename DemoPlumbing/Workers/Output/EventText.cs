@@ -1,7 +1,6 @@
 using System.Globalization;
-using AspireElection.Telemetry;
 
-namespace AspireElection.Workers.Output;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>
 /// Formats the lines on standard output. Scripts and tests parse them, so their format must not change.
@@ -21,7 +20,7 @@ internal sealed class EventText(string nodeId, bool useColors)
         Line(at, $"🎉 [{nodeId}] BECAME LEADER term={term}", Green);
 
     public string LostLeadership(DateTimeOffset at, long term, LossReason reason) =>
-        Line(at, $"⚠️ [{nodeId}] LOST LEADERSHIP term={term} reason={ElectionTelemetry.Text(reason)}", Red);
+        Line(at, $"⚠️ [{nodeId}] LOST LEADERSHIP term={term} reason={reason.ToString().ToLowerInvariant()}", Red);
 
     public string NewLeader(DateTimeOffset at, Leader leader) =>
         Line(at, $"📣 [{nodeId}] NEW LEADER {leader.NodeId} term={leader.Term}", Cyan);

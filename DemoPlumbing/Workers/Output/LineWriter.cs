@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 
-namespace AspireElection.Workers.Output;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>
 /// Writes lines immediately on a dedicated thread, so that a suspended terminal or a full pipe cannot block the

@@ -1,10 +1,7 @@
-using AspireElection.Workers.Settings;
-
-namespace AspireElection.Workers.Output;
+namespace AspireElection.DemoPlumbing;
 
 /// <summary>Prints a line every second that shows this node's role and the paused jobs.</summary>
-internal sealed class StatusLine(
-    WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
+internal sealed class StatusLine(string election, LineWriter lines, TimeProvider clock, IServiceProvider services)
     : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -12,9 +9,8 @@ internal sealed class StatusLine(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (!settings.StatusLine)
-            return;
-        var candidate = services.GetRequiredKeyedService<Candidate>(settings.LockName);
+        var candidate = services.GetRequiredKeyedService<Candidate>(election);
+        var text = new EventText(candidate.Id.NodeId, Terminal.UseColors);
         using var timer = new PeriodicTimer(Interval, clock);
         IReadOnlyList<string> paused = [];
         var read = Task.FromResult(paused);

@@ -47,7 +47,7 @@ internal static class LibpqParameters
     private static readonly HashSet<string> ConvertedKeywords =
         new(StringComparer.OrdinalIgnoreCase) { "port", "ssl", "sslmode" };
 
-    public static bool IsKnown(string keyword) =>
+    private static bool IsKnown(string keyword) =>
         KeywordNames.ContainsKey(keyword) || IgnoredKeywords.Contains(keyword) || ConvertedKeywords.Contains(keyword);
 
     /// <exception cref="FormatException">A parameter is unknown or invalid. Do not show the message.</exception>

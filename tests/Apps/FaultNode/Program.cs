@@ -1,10 +1,9 @@
-using AspireElection.DemoPlumbing.Worker;
+using AspireElection.DemoPlumbing;
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Workers;
-using AspireElection.Workers.Output;
-using AspireElection.Workers.Settings;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.FaultNodes;
@@ -37,14 +36,11 @@ internal static class Program
             return await MigrateCommand.RunAsync(migrateStore, connectionString);
         if (arguments is [WaitCommand.CommandName, var main, var folder])
             return await WaitCommand.RunAsync(main, folder);
-        if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
-            return exitCode;
-        var lines = new LineWriter(Console.OpenStandardOutput());
-        var app = TestWorker.Build(settings, lines, election => AddMigrations(election, settings), Extend);
+        var app = TestWorker.Build(CommandLine.Worker.Read(arguments), AddMigrations, Extend);
+        app.UseExitCodes();
         Starvation.Map(app);
         WritingJob.MapDrain(app);
-        MigrationStatus.Map(app, settings.LockName);
-        Demo.MapEndpoints(app);
+        MigrationStatus.Map(app, app.Services.GetRequiredService<ILeaderElection>().Election);
         await app.RunAsync();
         return Environment.ExitCode;
     }
@@ -53,14 +49,14 @@ internal static class Program
     /// A node without a database gets a step with a version, so that its start also waits for a migration. On the
     /// quorum store, a start never waits.
     /// </summary>
-    private static void AddMigrations(ElectionBuilder election, WorkerSettings settings)
+    private static void AddMigrations(ElectionBuilder election, IConfiguration settings)
     {
         if (Environment.GetEnvironmentVariable(Variables.Migrations) is { } folder)
             election.AddSqlMigrations(_ => SqlMigration.InFolder(folder));
-        else if (settings.Store.Addresses.Postgres is null && settings.Quorum is null)
+        else if (!settings.HasConnection("postgres") && settings["ELECTION_STORE"] != "quorum")
             election.AddMigrations<IServiceProvider>((_, _) => Task.CompletedTask, version: "1");
         else
-            TestWorker.AddDemoMigrations(election);
+            TestWorker.AddDemoMigrations(election, settings);
     }
 
     private static void Extend(ElectionBuilder election)

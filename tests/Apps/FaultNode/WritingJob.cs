@@ -1,8 +1,8 @@
 using System.Globalization;
+using AspireElection.DemoPlumbing;
 using AspireElection.FaultNodes.Registers;
+using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Workers.Output;
-using AspireElection.Workers.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -12,7 +12,7 @@ namespace AspireElection.FaultNodes;
 /// A job that writes its fencing token every few milliseconds while its node is the leader. It then keeps writing for
 /// one more lease duration, like a former leader that fails to stop. Only the fence can reject those writes.
 /// </summary>
-internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock)
+internal sealed class WritingJob(Elections elections, IRegister register, LineWriter lines, TimeProvider clock)
     : ILeaderJob
 {
     private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(
@@ -53,7 +53,7 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
             PrintEvent("JOB ENDED", leadership);
         }
 
-        var staleWritesEndAt = clock.GetTimestamp() + Ticks(settings.Election.LeaseDuration);
+        var staleWritesEndAt = clock.GetTimestamp() + Ticks(elections.Candidates[0].LeaseDuration);
         _ = WriteWhileAsync(leadership, () => clock.GetTimestamp() < staleWritesEndAt, CancellationToken.None);
         return JobOutcome.Done;
     }
@@ -93,6 +93,6 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
 
     private void PrintEvent(string eventName, Leadership leadership) => lines.Write(string.Create(
         CultureInfo.InvariantCulture,
-        $"{clock.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} 🔧 [{settings.Election.NodeId}] {eventName} " +
-        $"term={leadership.Token}"));
+        $"{clock.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} 🔧 [{leadership.Term.Candidate.NodeId}] " +
+        $"{eventName} term={leadership.Token}"));
 }

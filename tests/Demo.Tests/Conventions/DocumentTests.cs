@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using AspireElection.DemoPlumbing;
 using AspireElection.Jobs;
-using AspireElection.Workers.Settings;
 
 namespace AspireElection.Tests.Conventions;
 
@@ -59,7 +59,7 @@ public sealed partial class DocumentTests
     public void The_demo_documentation_has_a_table_row_for_every_worker_setting()
     {
         var lines = Manual.Read("docs/reference/demo.md").Split('\n');
-        Assert.All(SettingsTable.All, setting => Assert.Contains(
+        Assert.All(Setting.OfWorker, setting => Assert.Contains(
             lines,
             l =>
                 l.StartsWith(
@@ -67,6 +67,17 @@ public sealed partial class DocumentTests
                         ? $"|  | `{setting.Variable}` |"
                         : $"| `{setting.Flag}` | `{setting.Variable}` |",
                     StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void The_demo_documentation_names_every_setting_of_the_election_page()
+    {
+        var settings = Manual.Read("docs/reference/demo.md");
+        var page = Section(settings, "The election page");
+        Assert.All(
+            Setting.OfPage.SelectMany(each => new[] { each.Flag, each.Variable })
+                .OfType<string>(),
+            name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
     }
 
     [Fact]

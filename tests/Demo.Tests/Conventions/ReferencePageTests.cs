@@ -5,11 +5,10 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using AspireElection.DemoPlumbing;
 using AspireElection.Partitions;
 using AspireElection.Telemetry;
-using AspireElection.Workers.Http;
 using AspireElection.Workers.Jobs;
-using AspireElection.Workers.Output;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Conventions;

@@ -1,6 +1,6 @@
 using System.Data.Common;
 using AspireElection.Jobs;
-using AspireElection.Workers.Jobs;
+using AspireElection.Workers.Products;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 

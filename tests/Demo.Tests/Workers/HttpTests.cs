@@ -1,7 +1,7 @@
 using System.Text.Json;
+using AspireElection.DemoPlumbing;
 using AspireElection.Jobs;
 using AspireElection.Stores.Files;
-using AspireElection.Workers.Http;
 
 namespace AspireElection.Tests.Workers;
 
@@ -86,7 +86,8 @@ public sealed class HttpTests
         Assert.Equal("once", jobs[0].GetProperty("schedule").GetString());
         Assert.Equal(0, jobs[0].GetProperty("runs").GetInt64());
         Assert.Equal(
-            (503, "This worker has no cache; set ConnectionStrings__redis\n"), await second.GetAsync("/products"));
+            (503, "This worker has no cache; set ConnectionStrings__redis and DATABASE_URL\n"),
+            await second.GetAsync("/products"));
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using AspireElection.Workers.Http;
+using AspireElection.DemoPlumbing;
 
 namespace AspireElection.Tests.Workers;
 

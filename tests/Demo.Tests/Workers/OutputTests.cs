@@ -1,5 +1,5 @@
 using System.Text;
-using AspireElection.Workers.Output;
+using AspireElection.DemoPlumbing;
 
 namespace AspireElection.Tests.Workers;
 

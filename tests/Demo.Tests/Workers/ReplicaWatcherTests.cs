@@ -9,7 +9,7 @@ namespace AspireElection.Tests.Workers;
 public sealed class ReplicaWatcherTests
 {
     [Fact, Suite(TestSuite.Slow)]
-    public async Task A_replica_that_has_restarted_after_a_kill_is_listed_once()
+    public async Task A_replica_that_has_restarted_after_a_kill_is_listed_once_and_an_observer_is_not()
     {
         const string Election = "restarted";
         using var folder = new LockFolder();
@@ -17,7 +17,8 @@ public sealed class ReplicaWatcherTests
             $"--lock-dir \"{folder.Path}\" --lock-name {Election} --node-id n1 --lease-duration 5s");
         var node = worker.Services.GetRequiredKeyedService<Candidate>(Election);
         await node.Store.HeartbeatAsync(new Member(Election, new("n1", "killed"), Role.Follower, 0, null, 0), default);
-        await Wait.UntilAsync(() => node.LiveMembers.Count == 2, "both processes are members");
+        await node.Store.HeartbeatAsync(new Member(Election, new("page", "a"), Role.Observer, 0, null, 0), default);
+        await Wait.UntilAsync(() => node.LiveMembers.Count == 3, "all processes are members");
         using var log = new CapturingLogger();
         using var loggers = new LoggerFactory([log]);
         using var watcher = new ReplicaWatcher(node, loggers.CreateLogger<ReplicaWatcher>());

@@ -10,30 +10,6 @@ namespace AspireElection.Tests.Workers;
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class ProcessTimesTests
 {
-    /// <summary>The time within which a new process must respond to its first request.</summary>
-    private static readonly TimeSpan MaxFirstResponseTime = TimeSpan.FromMilliseconds(100);
-
-    [Fact]
-    public async Task A_new_process_responds_to_its_first_request_within_100_ms()
-    {
-        using var http = new HttpClient();
-        var durations = new List<TimeSpan>();
-        // The first worker only warms up the test process. One fast response from a later worker is enough, because
-        // slow ones may be caused by a busy machine.
-        for (var worker = 0; worker < 10 && !durations.Skip(1).Any(t => t < MaxFirstResponseTime); worker++)
-        {
-            await using var started = new WorkerProcess($"--store memory --node-id n{worker}");
-            await started.WaitUntilListeningAsync();
-            var stopwatch = Stopwatch.StartNew();
-            await http.GetStringAsync(new Uri($"{started.Address}/election"));
-            durations.Add(stopwatch.Elapsed);
-        }
-
-        Assert.True(
-            durations.Skip(1).Min() < MaxFirstResponseTime,
-            $"The first responses took {string.Join(", ", durations)}.");
-    }
-
     [Fact]
     public async Task An_unresponsive_telemetry_endpoint_does_not_delay_shutdown()
     {

@@ -74,17 +74,18 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     }
 
     [Fact]
-    public async Task A_missing_permission_fails_startup_with_a_one_line_error()
+    public async Task A_missing_permission_is_logged_with_its_remedy()
     {
         await using var worker = new WorkerProcess(Flags("n1"));
-        Assert.Equal(2, await worker.WaitForExitAsync());
-        Assert.StartsWith(
-            $"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, " +
-            $"patch leases in namespace '{Namespace}'",
-            worker.Errors[^1]);
-        Assert.EndsWith(
-            "; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml",
-            worker.Errors[^1]);
+        var refusal = $"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, " +
+            $"patch leases in namespace '{Namespace}'";
+        const string Remedy = "grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes";
+
+        await Wait.UntilAsync(
+            () => worker.Errors.Any(line => line.Contains(refusal) && line.Contains(Remedy)),
+            "the log names the permissions",
+            () => string.Join('\n', worker.Errors),
+            s_startupTimeout);
     }
 
     [Fact]

@@ -4,7 +4,6 @@ using AspireElection.Stores.Files;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using AspireElection.Timing;
-using AspireElection.Workers.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
@@ -54,14 +53,11 @@ public sealed class InvalidMigrationTests(PostgresServer postgres) : IClassFixtu
     /// <summary>Runs one node as the leader until the migration job has completed or failed.</summary>
     private async Task<JobState> LeadAsync(LockFolder folder, string election, IReadOnlyList<SqlMigration> files)
     {
-        var (settings, _, _) =
-            SettingsReader.Read(["--store", "memory", "--lock-name", election], _ => null, _ => null);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging();
-        builder.Services.AddSingleton(settings!);
         builder.Services.AddSingleton(files);
         builder.Services.AddSingleton(NpgsqlDataSource.Create(postgres.ConnectionString));
-        builder.AddElection(election, settings!.ApplyTo).UseStore(_ => new FileStore(folder.Path, BootClock.Instance))
+        builder.AddElection(election).UseStore(_ => new FileStore(folder.Path, BootClock.Instance))
             .ListenFirst().AddSqlMigrations(_ => files);
         await using var store = new FileStore(folder.Path, BootClock.Instance);
         var before = (await JobState.ReadAllAsync(store, election, default)).SingleOrDefault()?.LastTerm ?? 0;

@@ -174,7 +174,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     }
 
     [Fact]
-    public async Task A_lease_duration_below_the_etcd_minimum_exits_with_a_configuration_error()
+    public async Task A_lease_duration_below_the_etcd_minimum_is_logged_with_its_remedy()
     {
         await using var etcd = EtcdServer.WithDefaultTiming();
         // The worker starts before etcd. It waits for the server as usual, and detects the error once it connects.
@@ -182,14 +182,15 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
             "--node-id n1", $"ConnectionStrings__etcd={etcd.ConnectionString}", "LEASE_DURATION=800ms");
         await worker.WaitUntilListeningAsync();
         await etcd.StartAsync();
-        Assert.Equal(2, await worker.WaitForExitAsync());
-        Assert.Contains(worker.Errors, l =>
-            l.StartsWith(
-                $"LEASE_DURATION is '800ms': etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s",
-                StringComparison.Ordinal) &&
-            l.EndsWith(
-                "increase the lease duration to at least 2 s, or lower etcd's --election-timeout",
-                StringComparison.Ordinal));
+
+        await Wait.UntilAsync(
+            () => worker.Errors.Any(line =>
+                line.Contains($"etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s") &&
+                line.Contains("increase the lease duration to at least 2 s, or lower etcd's --election-timeout")),
+            "the log names the minimum",
+            () => string.Join('\n', worker.Errors),
+            TimeSpan.FromMinutes(1));
+        Assert.False(worker.BecameLeader);
     }
 
     private Task<WorkerInProcess> StartAsync(string flags) => WorkerInProcess.StartAsync(

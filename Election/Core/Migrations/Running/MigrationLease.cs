@@ -87,7 +87,6 @@ internal sealed class MigrationLease(string name, CandidateCore node, ElectionOp
         var logger = new WarningsOnlyLogger(context.Logger);
         var candidate = new CandidateCore(
             name, context.Store, migrationOptions, logger, context.Runtime, CandidatePurpose.Migrations);
-        candidate.Context.OnCampaignEnded = context.OnCampaignEnded;
         candidate.Context.Backup = context.Backup;
         candidate.Context.Host = context.Host;
         return candidate;

@@ -2,12 +2,11 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using AspireElection.DemoPlumbing.Worker;
+using AspireElection.DemoPlumbing;
 using AspireElection.Workers;
-using AspireElection.Workers.Output;
-using AspireElection.Workers.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Workers;
 
@@ -19,11 +18,17 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     private readonly LineWriter _lines;
     private readonly WebApplication _app;
 
-    private WorkerInProcess(WorkerSettings settings)
+    /// <summary>A developer's shell may define PORT or LOCK_NAME for another application.</summary>
+    static WorkerInProcess()
+    {
+        foreach (var setting in Setting.OfWorker)
+            Environment.SetEnvironmentVariable(setting.Variable, null);
+    }
+
+    private WorkerInProcess(string[] arguments)
     {
         _lines = new LineWriter(Output);
-        _app = TestWorker.Build(settings, _lines);
-        Demo.Prepare(_app);
+        _app = TestWorker.Build(arguments, extend: election => election.Services.AddSingleton(_lines));
     }
 
     public CapturedOutput Output { get; } = new();
@@ -35,11 +40,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     /// <summary>Starts a worker with the specified flags and environment variables (<c>NAME=value</c>).</summary>
     public static async Task<WorkerInProcess> StartAsync(string flags, params string[] variables)
     {
-        var environment = variables.ToDictionary(v => v.Split('=', 2)[0], v => v.Split('=', 2)[1]);
-        var (settings, problems, _) = SettingsReader.Read(
-            SplitArguments(flags), environment.GetValueOrDefault, _ => null);
-        Assert.Empty(problems);
-        var worker = new WorkerInProcess(settings!);
+        var worker = new WorkerInProcess(ToHostArguments(flags, variables));
         await worker._app.StartAsync();
         // Use the bound port, because the advertised address may be different.
         worker.Http.BaseAddress = new Uri($"http://127.0.0.1:{BindingAddress.Parse(worker._app.Urls.First()).Port}");
@@ -61,6 +62,15 @@ internal sealed class WorkerInProcess : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>Passes the variables as arguments too, because the environment belongs to the whole process.</summary>
+    public static string[] ToHostArguments(string flags, params string[] variables) =>
+    [
+        .. variables.Select(variable => variable.Split('=', 2))
+            .Where(pair => pair[1].Length > 0)
+            .Select(pair => $"--{new Setting(null, pair[0], "").Key}={pair[1]}"),
+        .. CommandLine.Worker.Translate(SplitArguments(flags)),
+    ];
 
     public async Task<JsonElement> JsonAsync(string path)
     {

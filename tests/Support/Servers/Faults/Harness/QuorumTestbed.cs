@@ -1,4 +1,3 @@
-using AspireElection.DemoPlumbing.Stores;
 using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
 
