@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Redis;
 
 namespace AspireElection.DemoPlumbing;
 
@@ -28,15 +29,14 @@ internal static class DemoSettings
             _ => election.UseFile(options => options.Folder = settings["LOCK_DIR"]),
         };
 
-    /// <summary>Sets <c>ELECTION_STORE</c> and <c>ConnectionStrings:postgres</c>, which may be implied.</summary>
+    /// <summary>Converts URLs to connection strings, and sets <c>ELECTION_STORE</c> if they imply it.</summary>
     /// <param name="settings">The host's configuration.</param>
     /// <param name="otherStores">The stores without a connection string that the application supports.</param>
     public static void ChooseStore(this ConfigurationManager settings, params string[] otherStores)
     {
-        if (settings.HasConnection("postgres"))
-            settings.ConvertDatabase("ConnectionStrings:postgres");
-        else if (settings["DATABASE_URL"] is { Length: > 0 })
-            settings.ConvertDatabase("DATABASE_URL");
+        var database = settings.HasConnection("postgres") ? "ConnectionStrings:postgres" : "DATABASE_URL";
+        settings.SetConnection("postgres", database, PostgresUrl.ToConnectionString);
+        settings.SetConnection("redis", "ConnectionStrings:redis", RedisUrl.ToConnectionString);
 
         var servers = Servers.Where(settings.HasConnection).ToList();
         if (settings["ELECTION_STORE"] is null && servers.Count > 1)
@@ -54,11 +54,13 @@ internal static class DemoSettings
             : $"The store is '{store}'; allowed: {string.Join(", ", Servers.Concat(otherStores))}");
     }
 
-    private static void ConvertDatabase(this ConfigurationManager settings, string key)
+    private static void SetConnection(
+        this IConfiguration settings, string name, string key, Func<string, string> convert)
     {
         try
         {
-            settings["ConnectionStrings:postgres"] = PostgresUrl.ToConnectionString(settings[key]!);
+            if (settings[key] is { Length: > 0 } value)
+                settings[$"ConnectionStrings:{name}"] = convert(value);
         }
         catch (FormatException invalid)
         {

@@ -4,15 +4,45 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>Reads a URL such as <c>redis://user:password@host:6379/0</c>, which the client takes for a host.</summary>
-internal static class RedisUrl
+public static class RedisUrl
 {
     private const int DefaultPort = 6379;
 
+    /// <summary>
+    /// Returns the StackExchange.Redis connection string for a <c>redis://</c> or <c>rediss://</c> URL. A string that
+    /// already has the client's format is returned unchanged.
+    /// </summary>
+    /// <param name="value">A URL or a StackExchange.Redis connection string.</param>
+    /// <returns>A connection string for the application's own client.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="value"/> is null.</exception>
+    /// <exception cref="FormatException">The value is invalid. The message does not quote it.</exception>
+    public static string ToConnectionString(string value)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        if (new RedisConnectionString(value, setting: "").Problem is { } problem)
+        {
+            throw new FormatException(
+                $"The Redis connection string {problem}; expected {RedisConnectionString.Formats}.");
+        }
+
+        if (Parse(value) is not { } url)
+            return value;
+
+        if ($"{url.User}{url.Password}".Contains(','))
+        {
+            throw new FormatException(
+                "The Redis URL has a comma in its user or password, which StackExchange.Redis's connection strings " +
+                "cannot express; choose another password.");
+        }
+
+        return url.ToString(includePassword: true);
+    }
+
     /// <summary>Whether the text starts like a URL, valid or not.</summary>
-    public static bool IsUrl(string text) => text.Split(',', '=')[0].Contains("://", StringComparison.Ordinal);
+    internal static bool IsUrl(string text) => text.Split(',', '=')[0].Contains("://", StringComparison.Ordinal);
 
     /// <summary>Returns null if the text is not a valid Redis URL.</summary>
-    public static ConfigurationOptions? Parse(string text)
+    internal static ConfigurationOptions? Parse(string text)
     {
         if (!Uri.TryCreate(text.Trim(), UriKind.Absolute, out var url) || url.Scheme is not ("redis" or "rediss"))
             return null;

@@ -49,6 +49,8 @@ public sealed class InvalidSettingsTests
     [InlineData("", $"DATABASE_URL=geheim://{Secret}")]
     [InlineData("", $"ConnectionStrings__postgres=Host=h;Password={Secret};Colour=red")]
     [InlineData("", $"ConnectionStrings__postgres=Host=u:{Secret}@h")]
+    [InlineData("", $"ConnectionStrings__redis=h:6379,password={Secret},colour=red")]
+    [InlineData("", $"ConnectionStrings__redis=redis://u:a%2C{Secret}@h")]
     [InlineData("", $"ConnectionStrings__etcd=geheim://{Secret}")]
     [InlineData("", $"ConnectionStrings__sqlite={Secret}=1")]
     [InlineData("", "ELECTION_ADMIN_TOKEN=geheim")]

@@ -27,6 +27,11 @@ public sealed class SettingsTests
         "p@ss", new Npgsql.NpgsqlConnectionStringBuilder(
             Read("", "DATABASE_URL=postgres://u:p%40ss@localhost/db").GetConnectionString("postgres")).Password);
 
+    [Fact]
+    public void A_Redis_URL_is_converted_for_the_client() => Assert.Equal(
+        "p@ss", StackExchange.Redis.ConfigurationOptions.Parse(
+            Read("", "ConnectionStrings__redis=redis://:p%40ss@localhost").GetConnectionString("redis")!).Password);
+
     [Theory]
     [InlineData("--priority 3", "NODE_PRIORITY=2 AspireElection__Priority=1", 3)]
     [InlineData("", "NODE_PRIORITY=2 AspireElection__Priority=1", 2)]
