@@ -77,8 +77,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     public async Task A_missing_permission_is_logged_with_its_remedy()
     {
         await using var worker = new WorkerProcess(Flags("n1"));
-        var refusal = $"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, " +
-            $"patch leases in namespace '{Namespace}'";
+        var refusal = $"denies this node access: kubernetes https://127.0.0.1:{Server.Port}";
         const string Remedy = "grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes";
 
         await Wait.UntilAsync(
