@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Page;
 public sealed class AdminLinkTests
 {
     [Fact]
-    public async Task After_a_restart_a_used_link_is_refused_and_open_pages_lead_to_the_new_one()
+    public async Task Open_pages_keep_their_access_after_a_restart_and_lose_their_buttons_with_a_new_token()
     {
         await using var demo = await LocalDemo.CreateAsync();
         var page = (await demo.StartAsync("n1")).Page;
@@ -17,21 +17,18 @@ public sealed class AdminLinkTests
 
         await demo.RestartPageAsync();
 
-        var stranger = (await demo.OpenAsync(demo.AdminLink)).Page;
-        await AspireRun.Expect(stranger.Locator("h1")).ToContainTextAsync("already used");
-        foreach (var each in open)
-        {
-            await AspireRun.Expect(each.GetByText("Open the newest dashboard-admin: link")).ToBeVisibleAsync();
-            await AspireRun.Expect(PauseButton(each)).ToBeHiddenAsync();
-        }
-
-        var tab = await page.Context.NewPageAsync();
-        await tab.GotoAsync(await demo.WaitForLineAsync("dashboard-admin: "));
-        foreach (var each in open)
-            await AspireRun.Expect(PauseButton(each)).ToBeVisibleAsync();
-
         await PauseButton(page).ClickAsync();
         await AspireRun.Expect(page.Locator(".health")).ToContainTextAsync("1 job paused");
+        var second = (await demo.OpenAsync(demo.AdminLink)).Page;
+        await second.GetByRole(AriaRole.Button, new() { Name = "Resume alerts" }).ClickAsync();
+        await AspireRun.Expect(page.Locator(".health")).Not.ToContainTextAsync("paused");
+
+        demo.Variables["DASHBOARD_ADMIN_TOKEN"] = "another-token-of-the-page";
+        await demo.RestartPageAsync();
+
+        await AspireRun.Expect(page.GetByText("This page is read-only for you")).ToBeVisibleAsync();
+        foreach (var each in open)
+            await AspireRun.Expect(PauseButton(each)).ToBeHiddenAsync();
     }
 
     [Fact]

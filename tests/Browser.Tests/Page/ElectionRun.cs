@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using AspireElection.Tests.AppHost;
 using AspireElection.Tests.Browsing;
 using Xunit.Sdk;
@@ -6,7 +5,7 @@ using Xunit.Sdk;
 namespace AspireElection.Tests.Page;
 
 /// <summary>One topology of three workers and one browser, shared by the tests of a collection.</summary>
-public abstract partial class ElectionRun(string store, string leaseDuration) : IAsyncLifetime
+public abstract class ElectionRun(string store, string leaseDuration) : IAsyncLifetime
 {
     private const string WorkersToken = "token-of-the-workers-of-a-test";
     private const string PageToken = "token-of-the-page-of-a-test";
@@ -28,20 +27,7 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     /// <summary>The read-only address of the election page.</summary>
     internal Uri Page => Topology.Application.GetEndpoint("dashboard", "http");
 
-    /// <summary>
-    /// The key that authorizes admin actions on the election page. The admin link works only once, so the tests share
-    /// the key that the link issued.
-    /// </summary>
-    private string Key { get; set; } = "";
-
-    /// <summary>Creates an admin link for another browser.</summary>
-    internal async Task<Uri> NewAdminLinkAsync()
-    {
-        using var http = new HttpClient();
-        using var form = new FormUrlEncodedContent([new("key", Key)]);
-        using var response = await http.PostAsync(new Uri(Page, "/admin"), form);
-        return new Uri(LinkInPage().Match(await response.Content.ReadAsStringAsync()).Value);
-    }
+    internal Uri AdminLink => new(Page, $"/admin?token={PageToken}");
 
     public async ValueTask InitializeAsync()
     {
@@ -56,9 +42,6 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
             topology = await RunningTopology.StartAsync(args);
             await topology.Application.ResourceNotifications.WaitForResourceHealthyAsync("dashboard")
                 .WaitAsync(Wait.Startup);
-            using var client = topology.Application.CreateHttpClient("dashboard");
-            Key = KeyInForm()
-                .Match(await client.GetStringAsync(new Uri(Page, $"/admin?token={PageToken}"))).Groups[1].Value;
         }
         catch (SkipException unavailable)
         {
@@ -89,12 +72,7 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
         int width = 1280, ColorScheme scheme = ColorScheme.Light, bool admin = true)
     {
         var views = await AgreeAsync();
-        var page = await OpenAsync(
-            width,
-            scheme,
-            initScript: admin
-                ? $"if (location.protocol === 'http:') localStorage.setItem('election-admin /', '{Key}');"
-                : null);
+        var page = await ElectionPage.OpenAsync(Chromium, admin ? AdminLink : Page, width, scheme, script: true);
         if (admin) await AspireRun.Expect(page.Page.Locator(".drills form").First).ToBeVisibleAsync();
         await page.WaitForCurrentStateAsync("the leader and all members are shown", s =>
             s.Leader == views.Single(v => v.IsLeader).NodeId &&
@@ -124,12 +102,6 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     /// <summary>Returns the store's server process and its children, without the wrapper script.</summary>
     internal async Task<IReadOnlyList<int>> ServerProcessesAsync() =>
         LinuxProcess.GetDescendants(await Topology.ProcessIdAsync(store));
-
-    [GeneratedRegex("name=\"key\" value=\"([0-9a-f]+)\"")]
-    private static partial Regex KeyInForm();
-
-    [GeneratedRegex(@"http://[^<]+/admin\?token=[0-9a-f]+")]
-    private static partial Regex LinkInPage();
 
     public async ValueTask DisposeAsync()
     {

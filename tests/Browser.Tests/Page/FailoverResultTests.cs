@@ -65,7 +65,8 @@ public sealed class FailoverResultTests
         await page.Mouse.UpAsync(new() { ClickCount = 2 });
 
         await Button(page, "Pause alerts").ClickAsync();
-        await AspireRun.Expect(page.Locator("[data-drill] th")).ToHaveTextAsync(["Pause: alerts", "Resign"]);
+        await AspireRun.Expect(Button(page, "Resume alerts")).ToBeVisibleAsync();
+        await AspireRun.Expect(page.Locator("[data-drill] th")).ToHaveTextAsync(["Resign"]);
     }
 
     [Fact]
@@ -83,7 +84,7 @@ public sealed class FailoverResultTests
         demo.StartWorker("n2");
         await AspireRun.Expect(banner).ToContainTextAsync("1 of 4 tests completed");
         var shown = await Result(page, 1).Locator(".number").InnerTextAsync();
-        await page.GetByRole(AriaRole.Link, new() { Name = "Scorecard for" }).ClickAsync();
+        await page.GotoAsync(new Uri(demo.AdminLink, "/scorecard.md").ToString());
         var bound = Regex.Match(await page.InnerTextAsync("body"), @"\| Resign \| ([\d.]+ m?s) \|").Groups[1].Value;
         Assert.Equal($"at most {bound}", shown);
     }

@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Page;
 public sealed class InteractionTests(RedisRun run)
 {
     [Fact]
-    public async Task An_admin_pauses_a_job_on_its_page_and_both_pages_fetch_the_user_with_the_admin_key()
+    public async Task An_admin_pauses_a_job_on_its_page_and_both_pages_show_the_user()
     {
         await using var page = await run.OpenSettledAsync();
         await page.Page.GetByRole(AriaRole.Link, new() { Name = "alerts", Exact = true }).ClickAsync();
@@ -15,7 +15,7 @@ public sealed class InteractionTests(RedisRun run)
 
         await page.Page.GetByRole(AriaRole.Button, new() { Name = "Pause alerts" }).ClickAsync();
 
-        const string User = "UTC by an admin of the election page";
+        const string User = "an admin of the election page";
         await AspireRun.Expect(page.Page.Locator(".facts")).ToContainTextAsync(User);
         await page.Page.GetByRole(AriaRole.Link, new() { Name = "Election page" }).ClickAsync();
         await AspireRun.Expect(page.Page.Locator(".jobs")).ToContainTextAsync(User);
@@ -32,20 +32,17 @@ public sealed class InteractionTests(RedisRun run)
         var nonce = await FormNonceAsync();
         await button.FocusAsync();
         await page.Page.Keyboard.PressAsync("Enter");
-        await page.WaitForCurrentStateAsync(
-            "the job request is accepted",
-            s =>
-                s.Command.Contains("Run now: stale-members", StringComparison.Ordinal) &&
-                s.Command.Contains("accepted the job", StringComparison.Ordinal));
+        var receipt = page.Page.Locator("#receipt");
+        await AspireRun.Expect(receipt).ToContainTextAsync("stale-members");
         // A form can be submitted only once. Its new nonce arrives in a separate request, possibly after the result of
         // the submission is shown.
         await Wait.UntilAsync<string>("a renewed form", AspireRun.WaitTimeout, async () =>
             (await FormNonceAsync() != nonce ? "yes" : null, "the form is unchanged"));
         await AspireRun.Expect(button).ToBeFocusedAsync();
-        await page.Page.Keyboard.PressAsync("Enter");
-        await AspireRun.Expect(page.Page.Locator("[data-drill]", new() { HasText = "Run now: stale-members" }))
-            .ToHaveCountAsync(2);
-        await AspireRun.Expect(page.Page.Locator(".last-test")).ToContainTextAsync("Last command: Run now");
+        var second = await page.Page.RunAndWaitForResponseAsync(
+            () => page.Page.Keyboard.PressAsync("Enter"), response => response.Request.Method == "POST");
+        // A duplicate would get the status 204.
+        Assert.Equal(200, second.Status);
         page.AssertNoBrowserErrors();
 
         Task<string> FormNonceAsync() => button.EvaluateAsync<string>("button => button.form.elements.number.value");

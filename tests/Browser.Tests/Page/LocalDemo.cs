@@ -11,9 +11,9 @@ namespace AspireElection.Tests.Page;
 internal sealed class LocalDemo : IAsyncDisposable
 {
     public const string WorkersToken = "token-of-the-workers-of-a-test";
+    public const string PageName = "page";
 
     private const string PageToken = "token-of-the-page-of-a-test";
-    private const string PageName = "page";
 
     private readonly LockFolder folder = new();
     private readonly Dictionary<string, Process> processes = [];
@@ -54,6 +54,24 @@ internal sealed class LocalDemo : IAsyncDisposable
         return browser;
     }
 
+    /// <summary>Starts quorum peers, which serve the page themselves, and opens that of the first.</summary>
+    public async Task<ElectionPage> StartQuorumAsync(params string[] peers)
+    {
+        var ports = peers.Select((_, index) => index == 0 ? port : FreePorts.Next()).ToList();
+        Variables["ELECTION_STORE"] = "quorum";
+        Variables["PEERS"] = string.Join(',', peers.Zip(ports, (peer, own) => $"{peer}=http://127.0.0.1:{own}"));
+        Variables["INITIAL_LEADER"] = string.Join(',', peers);
+        Variables["ELECTION_CLUSTER_KEY"] = new string('k', 32);
+        foreach (var peer in peers)
+            StartWorker(peer);
+
+        await WaitForLineAsync($"listening: http://127.0.0.1:{port}");
+        var browser = await OpenAsync(AdminLink);
+        await AspireRun.Expect(browser.Page.GetByLabel("Target").Locator("option"))
+            .ToHaveCountAsync(peers.Length + 1, new() { Timeout = (float)Wait.Startup.TotalMilliseconds });
+        return browser;
+    }
+
     /// <summary>Opens an address in a new browser profile.</summary>
     public Task<ElectionPage> OpenAsync(Uri address) =>
         ElectionPage.OpenAsync(chromium, address, 1280, ColorScheme.Light, script: true);
@@ -67,10 +85,15 @@ internal sealed class LocalDemo : IAsyncDisposable
         return WaitForExitAsync(node);
     }
 
+    public Task KillAsync(string name)
+    {
+        processes[name].Kill();
+        return WaitForExitAsync(name);
+    }
+
     public async Task RestartPageAsync()
     {
-        processes[PageName].Kill();
-        await WaitForExitAsync(PageName);
+        await KillAsync(PageName);
         output.Clear();
         await StartPageAsync();
     }
@@ -91,11 +114,8 @@ internal sealed class LocalDemo : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await chromium.DisposeAsync();
-        foreach (var (name, process) in processes.ToList())
-        {
-            process.Kill();
-            await WaitForExitAsync(name);
-        }
+        foreach (var name in processes.Keys.ToList())
+            await KillAsync(name);
 
         folder.Dispose();
     }
@@ -112,14 +132,14 @@ internal sealed class LocalDemo : IAsyncDisposable
         var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
         var assembly = Path.Combine(own.Parent!.Parent!.FullName, project, own.Name, $"{project}.dll");
         var store = Path.Combine(folder.Path, "store");
-        var start = new ProcessStartInfo("dotnet", [assembly, "--store", "file", "--lock-dir", store, .. flags])
+        var start = new ProcessStartInfo("dotnet", [assembly, "--lock-dir", store, .. flags])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment =
             {
+                ["ELECTION_STORE"] = "file",
                 ["DASHBOARD_ADMIN_TOKEN"] = PageToken,
-                ["DASHBOARD_USED_LINKS"] = Path.Combine(folder.Path, "links"),
                 ["ELECTION_ADMIN_TOKEN"] = WorkersToken,
             },
         };

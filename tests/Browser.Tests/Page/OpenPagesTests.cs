@@ -121,14 +121,13 @@ public sealed class OpenPagesTests(RedisRun run)
     }
 
     [Fact]
-    public async Task Admin_link_works_from_another_site_and_access_survives_a_reload_without_a_cookie()
+    public async Task Admin_link_works_from_another_site_and_access_survives_a_reload()
     {
-        var link = await run.NewAdminLinkAsync();
         await using var page = await run.OpenAsync();
         await page.Page.RouteAsync("http://elsewhere.example/", r => r.FulfillAsync(new RouteFulfillOptions
         {
             ContentType = "text/html",
-            Body = $"<a href=\"{link}\">the commands</a>",
+            Body = $"<a href=\"{run.AdminLink}\">the commands</a>",
         }));
         await page.Page.GotoAsync("http://elsewhere.example/");
         await page.Page.GetByRole(AriaRole.Link).ClickAsync();
@@ -137,7 +136,7 @@ public sealed class OpenPagesTests(RedisRun run)
         await Assertions.Expect(page.Page).ToHaveURLAsync(run.Page.ToString(), new() { Timeout = 60_000 });
         await page.Page.ReloadAsync();
         await AspireRun.Expect(kill).ToBeVisibleAsync();
-        Assert.Empty(await page.Page.Context.CookiesAsync());
+        Assert.True(Assert.Single(await page.Page.Context.CookiesAsync()).HttpOnly);
     }
 
     private static Task WaitUntilLiveAsync(IPage page) =>
