@@ -8,7 +8,7 @@ internal static class LeaderRedirect
     /// machine, and from HTTPS to HTTP.
     /// </summary>
     public static bool IsSafeTarget(Uri leader, HttpRequest request) =>
-        (!HostList.IsLoopback(leader.Host) || HostList.IsLoopback(request.Host.Host)) &&
+        (!Loopback.Contains(leader.Host) || Loopback.Contains(request.Host.Host)) &&
         (!request.IsHttps || leader.Scheme == Uri.UriSchemeHttps);
 
     /// <summary>Whether the client would follow without its credentials, so that the leader sees a guest.</summary>

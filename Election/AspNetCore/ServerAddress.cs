@@ -12,10 +12,8 @@ namespace AspireElection.AspNetCore;
 internal static class ServerAddress
 {
     /// <param name="server">The host's web server.</param>
-    /// <param name="host">The configured host, or null to derive it from the server's bindings.</param>
-    /// <param name="port">The configured port, or null to use the bound port.</param>
     /// <returns>An absolute URL, or null while the server is not listening.</returns>
-    public static string? Resolve(IServer server, string? host = null, int? port = null)
+    public static string? Resolve(IServer server)
     {
         if (server.Features.Get<IServerAddressesFeature>()?.Addresses is not { Count: > 0 } addresses)
             return null;
@@ -27,9 +25,9 @@ internal static class ServerAddress
         if (bound.Count == 0)
             return null;
         // A loopback address is advertised only if there is no other.
-        var best = bound.Find(b => !HostList.IsLoopback(b.Host)) ?? bound[0];
-        host ??= best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? GetHostAddress() : best.Host;
-        return $"{best.Scheme}://{host}:{port ?? best.Port}";
+        var best = bound.Find(b => !Loopback.Contains(b.Host)) ?? bound[0];
+        var host = best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? GetHostAddress() : best.Host;
+        return $"{best.Scheme}://{host}:{best.Port}";
     }
 
     /// <summary>

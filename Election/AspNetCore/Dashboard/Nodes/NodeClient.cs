@@ -47,7 +47,7 @@ internal sealed class NodeClient(TimeSpan commandTimeout) : IDisposable
     public static Uri? FindBaseUrl(string? address) =>
         Uri.TryCreate(address, UriKind.Absolute, out var uri)
             && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" }
-            && HostList.IsLoopback(uri.Host)
+            && Loopback.Contains(uri.Host)
             ? uri
             : null;
 
