@@ -5,7 +5,7 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Replaces Redis with Garnet and PostgreSQL with SQLite. Both come from packages.</summary>
+/// <summary>Adds Garnet, which is compatible with Redis, and SQLite. Both come from packages.</summary>
 internal static class EmbeddedServers
 {
     /// <summary>The path of the Garnet project's assembly. The build records it, and a test overrides it.</summary>
@@ -14,41 +14,37 @@ internal static class EmbeddedServers
     /// <summary>The trial takes about a second, but a virus scanner can delay the first start of a program.</summary>
     private static readonly TimeSpan s_trialTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Replaces each Redis container with Garnet, or returns why it cannot.</summary>
-    public static async Task<string?> TryUseGarnetAsync(
-        this IDistributedApplicationBuilder builder, IReadOnlyList<IResourceWithConnectionString> containers)
+    public static IResourceBuilder<IResourceWithConnectionString> AddGarnet(
+        this IDistributedApplicationBuilder builder, string name)
     {
-        if (containers.Count == 0)
-            return "AppHost.cs declares no Redis server";
-
-        var assembly = builder.Configuration[AssemblyKey] ?? typeof(EmbeddedServers).Assembly
-            .GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == AssemblyKey).Value!;
-        var server = new LocalServer
-        {
-            Kind = "redis",
-            Executable = new ServerExecutable(assembly),
-            Folder = AppContext.BaseDirectory,
-            Port = LoopbackPort.Free(),
-        };
-
-        // The store cannot be changed once Aspire has started, so a trial must show beforehand that Garnet works.
-        var trial = new ProcessStartInfo("dotnet", [assembly, $"{server.Port}", "--check"]);
-        trial.Environment[LocalServer.PasswordVariable] = server.Password;
-        if ((await CommandResult.RunAsync("Garnet", trial, s_trialTimeout)).Problem is { } problem)
-            return problem;
-
-        foreach (var container in containers)
-        {
-            var garnet = await builder.AdoptSettingsAsync(container, server);
-            builder.Substitute(container, garnet, "dotnet", garnet.Folder).WithArgs(assembly, $"{garnet.Port}");
-        }
-
-        return null;
+        var server = builder.DescribeGarnet(builder.FixedOrFreePort(name, 6379));
+        return builder.AddServerProcess(name, "dotnet", server).WithArgs(server.Executable.Path, $"{server.Port}");
     }
 
-    /// <summary>Returns the connection string of a SQLite database that is deleted when the AppHost exits.</summary>
-    public static string AddSqlite(this IDistributedApplicationBuilder builder) => new DbConnectionStringBuilder
+    /// <summary>Adds a database that is deleted when the AppHost exits.</summary>
+    public static IResourceBuilder<IResourceWithConnectionString> AddSqlite(
+        this IDistributedApplicationBuilder builder, string name)
     {
-        ["Data Source"] = Path.Combine(TemporaryFolder.Add(builder, "sqlite"), "products.db"),
-    }.ConnectionString;
+        var file = Path.Combine(TemporaryFolder.Add(builder, "sqlite"), "products.db");
+        var settings = new DbConnectionStringBuilder { ["Data Source"] = file };
+        return builder.AddConnectionString(name, ReferenceExpression.Create($"{settings.ConnectionString}"));
+    }
+
+    /// <summary>Returns why Garnet cannot run on this machine, or null if it can.</summary>
+    public static async Task<string?> TryGarnetAsync(this IDistributedApplicationBuilder builder)
+    {
+        var server = builder.DescribeGarnet(LoopbackPort.Free());
+        var trial = new ProcessStartInfo("dotnet", [server.Executable.Path, $"{server.Port}", "--check"]);
+        trial.Environment[LocalServer.PasswordVariable] = server.Password;
+        return (await CommandResult.RunAsync("Garnet", trial, s_trialTimeout)).Problem;
+    }
+
+    private static LocalServer DescribeGarnet(this IDistributedApplicationBuilder builder, int port) => new()
+    {
+        Kind = "redis",
+        Executable = new(builder.Configuration[AssemblyKey] ?? typeof(EmbeddedServers).Assembly
+            .GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == AssemblyKey).Value!),
+        Folder = AppContext.BaseDirectory,
+        Port = port,
+    };
 }

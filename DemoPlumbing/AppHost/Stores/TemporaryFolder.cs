@@ -23,8 +23,7 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     // The folder cannot be deleted in StopAsync, because the workers are still releasing their leases. They have all
-    // exited by the time of disposal (see GracefulShutdown). Demo.cs disposes the application explicitly, because
-    // running it does not.
+    // exited by the time of disposal. AppHost.cs disposes the application explicitly, because running it does not.
     public void Dispose()
     {
         try

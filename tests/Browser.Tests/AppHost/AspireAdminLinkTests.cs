@@ -5,12 +5,12 @@ namespace AspireElection.Tests.AppHost;
 public sealed class AspireAdminLinkTests(AspireRun run)
 {
     [Fact]
-    public async Task Links_of_the_Aspire_dashboard_keep_the_commands_and_a_restart_replaces_the_admin_link()
+    public async Task Links_of_the_Aspire_dashboard_keep_the_commands_and_the_admin_link_survives_a_restart()
     {
         await run.ElectionAsync();
-        var used = await run.WaitForAdminLinkAsync();
+        var link = await run.WaitForAdminLinkAsync();
         var admin = await run.Browser.NewPageAsync();
-        await admin.GotoAsync(used);
+        await admin.GotoAsync(link);
         await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
         var aspire = await run.OpenAsync("/");
         await aspire.SetViewportSizeAsync(1280, 960);
@@ -19,15 +19,18 @@ public sealed class AspireAdminLinkTests(AspireRun run)
         await AspireRun.Expect(Button(admin, "Pause alerts")).ToBeVisibleAsync();
         await FollowAsync(aspire, "dashboard", "Election", admin);
         await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
-
-        await AspireRun.ClickCommandAsync(aspire, "dashboard", "Restart");
-
-        await AspireRun.Expect(admin.GetByText("Open the newest dashboard-admin: link")).ToBeVisibleAsync();
-        await admin.GotoAsync(used);
-        await AspireRun.Expect(admin.Locator("h1")).ToContainTextAsync("already used");
-        await admin.GotoAsync(await run.WaitForAdminLinkAsync(after: used));
-        await AspireRun.Expect(Button(admin, "Kill process")).ToBeVisibleAsync();
         await admin.CloseAsync();
+
+        await AspireRun.ClickCommandAsync(aspire, "dashboard", "Stop");
+        await AspireRun.ClickCommandAsync(aspire, "dashboard", "Start");
+        await AspireRun.Expect(AspireRun.RowOf(aspire, "dashboard")).ToContainTextAsync("Running");
+
+        using var otherBrowser = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+        await Wait.UntilAsync("the link enables the commands", AspireRun.WaitTimeout, async () =>
+        {
+            var html = await otherBrowser.GetStringAsync(link);
+            return (html.Contains("Kill process", StringComparison.Ordinal) ? html : null, html);
+        });
         await aspire.CloseAsync();
     }
 

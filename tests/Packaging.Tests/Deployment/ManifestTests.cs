@@ -12,39 +12,20 @@ namespace AspireElection.Tests.Deployment;
 [Collection(SdkCommands.Name)]
 public sealed class ManifestTests : IDisposable
 {
-    private const string Secret = "0123456789abcdef0123456789abcdef";
-
-    /// <summary>
-    /// The wait timeout, which is generous because five deployments start while other tests are running.
-    /// </summary>
+    /// <summary>The wait timeout, which is generous because the projects start while other tests are running.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
-    private static readonly string[] s_workers = ["worker-1", "worker-2", "worker-3"];
-
-    private static readonly string[] s_workerVariables =
-    [
-        "ELECTION_STORE", "NODE_ADDRESS", "NODE_ID", "ConnectionStrings__redis", "ConnectionStrings__postgres",
-        "PGGSSENCMODE",
-    ];
+    private static readonly string[] s_projects = ["worker", "dashboard"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("election-manifest-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData("postgres", "ConnectionStrings__postgres", "PGGSSENCMODE")]
-    [InlineData("quorum", "PEERS", "DATA_DIR", "ELECTION_CLUSTER_KEY")]
-    public Task The_containers_of_a_postgres_or_quorum_manifest_elect_a_leader(
-        string store, params string[] requiredVariables) => ElectAsync(store, requiredVariables);
-
-    [Theory]
-    [InlineData("redis", "ConnectionStrings__redis")]
-    [InlineData("etcd", "ConnectionStrings__etcd")]
-    [InlineData("file", "LOCK_DIR")]
-    public Task The_containers_of_a_redis_etcd_or_file_manifest_elect_a_leader(
-        string store, params string[] requiredVariables) => ElectAsync(store, requiredVariables);
-
-    private async Task ElectAsync(string store, string[] requiredVariables)
+    [InlineData("redis")]
+    [InlineData("postgres")]
+    [InlineData("etcd")]
+    public async Task The_projects_of_a_manifest_elect_a_leader(string store)
     {
         var file = Path.Combine(_folder, "manifest.json");
         await Command.SucceedAsync(
@@ -58,7 +39,7 @@ public sealed class ManifestTests : IDisposable
         await using var postgres = new PostgresServer();
         await using var etcd = store == "etcd" ? new EtcdServer() : null;
         await Task.WhenAll(redis.StartAsync(), postgres.StartAsync(), etcd?.StartAsync() ?? Task.CompletedTask);
-        var endpoints = s_workers.Append("dashboard").ToDictionary(c => c, _ => ("127.0.0.1", FreePorts.Next()));
+        var endpoints = s_projects.ToDictionary(name => name, _ => ("127.0.0.1", FreePorts.Next()));
         endpoints["redis"] = ("127.0.0.1", redis.Port);
         endpoints["postgres"] = ("127.0.0.1", postgres.Port);
         if (etcd is not null)
@@ -71,35 +52,19 @@ public sealed class ManifestTests : IDisposable
             {
                 ["redis-password"] = redis.Password,
                 ["postgres-password"] = postgres.Password,
-                ["cluster-key"] = Secret,
             });
 
-        Assert.All(manifest.Types, type => Assert.Contains(type, new[] { "container.v0", "parameter.v0", "value.v0" }));
-        Assert.Equal(endpoints.Keys.Order(), manifest.Containers.Order());
+        Assert.Equal(endpoints.Keys.Except(s_projects).Order(), manifest.Containers.Order());
         AssertServersKeepTheirData(text);
-        Assert.All(s_workers, w => Assert.Equal($"{Images.Worker}:latest", manifest.Image(w)));
-        Assert.Equal($"{Images.Dashboard}:latest", manifest.Image("dashboard"));
         manifest.ResolveAll();
-        foreach (var detail in new[]
-        {
-            SourceFolder.Root, Path.GetTempPath(), Environment.MachineName, "127.0.0.1", "localhost", ".csproj",
-            ".sh\"", Secret,
-        })
-            Assert.DoesNotContain(detail, text, StringComparison.OrdinalIgnoreCase);
+        foreach (var detail in new[] { Environment.MachineName, "127.0.0.1", "localhost", ".sh\"", "TOKEN" })
+            Assert.DoesNotContain(detail, text, StringComparison.Ordinal);
         Assert.Equal(
-            Ordered(s_workerVariables.Union(requiredVariables)),
-            Ordered(manifest.Environment("worker-1").Keys));
-        Assert.Equal(
-            [
-                "DASHBOARD_HOSTS",
-                "DASHBOARD_WORKER_HOSTS",
-                "ELECTION_STORE",
-                .. requiredVariables.Where(n => n != "DATA_DIR"),
-            ],
-            Ordered(manifest.Environment("dashboard").Keys));
+            [$"ConnectionStrings__{store}"],
+            manifest.Environment("dashboard").Keys.Where(name => name.StartsWith("Conn", StringComparison.Ordinal)));
 
         await using var started = new WorkerProcesses();
-        started.AddRange(s_workers.Select(w => Start(manifest, w, "Workers")));
+        started.AddRange(Enumerable.Range(0, 3).Select(_ => Start(manifest, "worker", "Workers")));
         await Wait.UntilAsync(
             () => started.Exists(w => w.BecameLeader), "one of the workers leads", started.GetOutput, s_timeout);
         // Every other worker sees the leader, which shows that they share one election.
@@ -115,13 +80,10 @@ public sealed class ManifestTests : IDisposable
         Assert.Contains("Ballot box", products, StringComparison.Ordinal);
         started.Add(Start(manifest, "dashboard", "Dashboard"));
         await Wait.UntilAsync(
-            () => started[^1].Output.Any(l => l.StartsWith("Election page for ", StringComparison.Ordinal)),
-            "the election page observes the workers",
+            () => started[^1].Output.Any(line => line.StartsWith("dashboard-admin: ", StringComparison.Ordinal)),
+            "the election page listens",
             started.GetOutput,
             s_timeout);
-
-        IEnumerable<string> Ordered(IEnumerable<string> names) =>
-            names.OrderBy(n => Array.IndexOf(requiredVariables, n)).ThenBy(n => n, StringComparer.Ordinal);
     }
 
     [Theory]
@@ -132,6 +94,14 @@ public sealed class ManifestTests : IDisposable
         "FILE",
         "--store",
         "mongo")]
+    [InlineData(
+        2,
+        "--store quorum cannot be published, because a project has neither volumes nor named replicas; use redis, " +
+        "postgres or etcd",
+        "--output-path",
+        "FILE",
+        "--store",
+        "quorum")]
     [InlineData(2, "--output-path is required; specify the file to write, such as manifest.json")]
     public async Task An_invalid_AppHost_publish_flag_causes_an_error_exit_code_and_a_one_line_message(
         int exitCode, string line, params string[] flags)
@@ -187,19 +157,14 @@ public sealed class ManifestTests : IDisposable
     /// <summary>
     /// Starts a process with only the environment variables of the Aspire manifest and the container image.
     /// </summary>
-    private WorkerProcess Start(PublishedManifest manifest, string container, string project)
+    private WorkerProcess Start(PublishedManifest manifest, string resource, string project)
     {
         var info = new ProcessStartInfo("dotnet", [Command.AssemblyPath(project)]) { WorkingDirectory = _folder };
         info.Environment.Clear();
         info.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
+        // The deployment chooses the port, and the replicas share this machine.
+        var variables = manifest.Environment(resource).Where(variable => variable.Key != "HTTP_PORTS");
         info.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
-        // As in a container, the volumes must be outside the temporary folder.
-        info.Environment["TMPDIR"] = Directory.CreateDirectory(Path.Combine(_folder, "tmp")).FullName;
-        // Each volume becomes a directory, which is shared by all volumes with the same name.
-        var volumes = manifest.Volumes(container)
-            .ToDictionary(v => v.Value, v => Directory.CreateDirectory(Path.Combine(_folder, v.Key)).FullName);
-        return new WorkerProcess(
-            info,
-            manifest.Environment(container).Select(v => $"{v.Key}={volumes.GetValueOrDefault(v.Value, v.Value)}"));
+        return new WorkerProcess(info, variables.Select(variable => $"{variable.Key}={variable.Value}"));
     }
 }

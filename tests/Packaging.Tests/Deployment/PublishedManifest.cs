@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Deployment;
 
 /// <summary>Reads the manifest that the AppHost publishes, as a deployment tool would.</summary>
 /// <param name="text">The JSON of the Aspire manifest.</param>
-/// <param name="endpoints">The host and port of each container.</param>
+/// <param name="endpoints">The host and port of each project and container.</param>
 /// <param name="secrets">The values of the manifest's secret parameters, by name.</param>
 internal sealed partial class PublishedManifest(
     string text,
@@ -18,21 +18,9 @@ internal sealed partial class PublishedManifest(
         _resources.EnumerateObject().Where(r => r.Value.GetProperty("type").GetString() == "container.v0")
             .Select(r => r.Name);
 
-    public IEnumerable<string> Types =>
-        _resources.EnumerateObject().Select(r => r.Value.GetProperty("type").GetString()!).Distinct();
-
-    public string Image(string container) => _resources.GetProperty(container).GetProperty("image").GetString()!;
-
-    /// <summary>Returns the name and mount path of each of a container's volumes.</summary>
-    public IReadOnlyDictionary<string, string> Volumes(string container) =>
-        _resources.GetProperty(container).TryGetProperty("volumes", out var volumes)
-            ? volumes.EnumerateArray()
-                .ToDictionary(v => v.GetProperty("name").GetString()!, v => v.GetProperty("target").GetString()!)
-            : new Dictionary<string, string>();
-
-    /// <summary>The environment of a container with every reference in it resolved.</summary>
-    public Dictionary<string, string> Environment(string container) =>
-        _resources.GetProperty(container)
+    /// <summary>The environment of a resource with every reference in it resolved.</summary>
+    public Dictionary<string, string> Environment(string resource) =>
+        _resources.GetProperty(resource)
             .GetProperty("env")
             .EnumerateObject()
             .ToDictionary(v => v.Name, v => Resolve(v.Value.GetString()!));
@@ -60,6 +48,7 @@ internal sealed partial class PublishedManifest(
         return path[2] switch
         {
             "host" => host,
+            "scheme" => binding.GetProperty("scheme").GetString()!,
             "port" or "targetPort" => $"{port}",
             "url" => $"{binding.GetProperty("scheme").GetString()}://{host}:{port}",
             _ => throw new FormatException(match.Value),

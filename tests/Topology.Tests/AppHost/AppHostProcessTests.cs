@@ -45,30 +45,6 @@ public sealed class AppHostProcessTests
             host.Errors.Where(l => l.Length > 0).Select(l => l.Split(':')[0]));
     }
 
-    [Fact]
-    public async Task Invalid_worker_variables_make_the_AppHost_exit_with_code_2_and_print_one_error_line_each()
-    {
-        var environment = new Dictionary<string, string>
-        {
-            ["LEASE_DURATION"] = "soon",
-            ["NODE_TIMEOUT"] = "",
-            ["ELECTION_ADMIN_TOKEN"] = "short",
-            ["DASHBOARD_ADMIN_TOKEN"] = "0123456789abcdeä",
-        };
-        using var host = new AppHostProcess(environment, "--store", "file");
-        await host.WaitForExitAsync(Wait.Startup);
-
-        Assert.Equal(2, host.ExitCode);
-        Assert.Equal(
-            [
-                "LEASE_DURATION is 'soon'; allowed: a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30",
-                "ELECTION_ADMIN_TOKEN has 5 characters; allowed: at least 16",
-                "DASHBOARD_ADMIN_TOKEN contains a character that is not printable ASCII; allowed: letters, digits, " +
-                "punctuation and spaces",
-            ],
-            host.Errors.Where(l => l.Length > 0));
-    }
-
     /// <summary>
     /// Loopback requests must bypass the HTTP proxy: the workers start only after etcd passes its HTTP health check,
     /// and a dashboard is opened in the browser only once it is healthy.
@@ -100,10 +76,7 @@ public sealed class AppHostProcessTests
                 : string.Join(' ', opened));
 
         Assert.Matches($"^{page}/admin\\?token=[0-9a-f]{{32}}$", admin);
-        using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false })
-        {
-            Timeout = TimingBounds.Limit(TimeSpan.FromSeconds(5)),
-        };
+        using var http = new HttpClient { Timeout = TimingBounds.Limit(TimeSpan.FromSeconds(5)) };
         Assert.Contains("read-only for you", await http.GetStringAsync(new Uri(page)), StringComparison.Ordinal);
         Assert.Contains("action=\"drills\"", await http.GetStringAsync(new Uri(admin)), StringComparison.Ordinal);
 
@@ -112,6 +85,19 @@ public sealed class AppHostProcessTests
             l =>
                 l.Contains(admin[^32..], StringComparison.Ordinal) &&
                 !l.StartsWith("dashboard-admin: ", StringComparison.Ordinal));
+    }
+
+    [Fact, Suite(TestSuite.Topology)]
+    public async Task On_a_quorum_the_links_lead_to_the_election_page_of_a_worker()
+    {
+        AppHostProcess.SkipUnlessLinux();
+        using var host = new AppHostProcess(s_emptyEnvironment, "--store", "quorum");
+        await host.WaitForLineAsync("ready: ");
+        using var http = new HttpClient();
+
+        Assert.Contains("read-only for you", await http.GetStringAsync(await host.AddressAsync("dashboard")));
+        Assert.Contains("Kill process", await http.GetStringAsync(await host.AddressAsync("dashboard-admin")));
+        Assert.DoesNotMatch(@"debug/Dashboard\b", LinuxProcess.Describe(host.Processes));
     }
 
     [Theory, Suite(TestSuite.Topology)]
@@ -131,13 +117,12 @@ public sealed class AppHostProcessTests
         host.Send(Signal.Terminate);
         await host.WaitForExitAsync(Wait.Startup);
 
-        var output = string.Join('\n', host.Lines.Concat(host.Errors));
-        Assert.False(output.Contains("Exception") || output.Contains("Failed to restart"), output);
+        Assert.DoesNotMatch("Exception|Failed to restart", host.Output);
     }
 
     /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
     [Fact, Suite(TestSuite.Topology), AlsoTimed]
-    public async Task The_AppHost_prints_the_Aspire_dashboard_link_and_handles_SIGTERM_while_Redis_is_unhealthy()
+    public async Task The_AppHost_says_what_it_waits_for_and_handles_SIGTERM_while_Redis_is_unhealthy()
     {
         MachineServers.SkipUnlessSupported();
         var folder = Directory.CreateTempSubdirectory("election-deaf-").FullName;
@@ -151,7 +136,7 @@ public sealed class AppHostProcessTests
                 new Dictionary<string, string> { ["PATH"] = $"{folder}:{Environment.GetEnvironmentVariable("PATH")}" },
                 "--store",
                 "redis");
-            await host.AddressAsync("aspire");
+            await host.WaitForLineAsync("waiting: for redis to respond");
             host.Send(Signal.Terminate);
             await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(15)));
 

@@ -19,7 +19,7 @@ public sealed class AppHostServersTests
         engines.Add("podman", "info) exit 1 ;;");
         using var host = Start(engines, "--servers", "auto");
 
-        var line = await WaitForLineAsync(host, "redis: ");
+        var line = await host.WaitForLineAsync("redis: ");
         Assert.Contains($"because {DockerError}; podman info failed: exit code 1", line, StringComparison.Ordinal);
         Assert.DoesNotContain("a container", line, StringComparison.Ordinal);
     }
@@ -41,16 +41,22 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
-    public async Task The_console_names_each_leader_and_says_once_what_to_try()
+    public async Task The_console_says_what_it_waits_for_prints_the_links_once_and_names_each_leader()
     {
         const string Token = "0123456789abcdef";
         var environment = new Dictionary<string, string> { ["ELECTION_ADMIN_TOKEN"] = Token };
         using var host = new AppHostProcess(environment, "--servers", "embedded", "--replicas", "1");
         var worker = await host.AddressAsync("worker");
-        var ready = await WaitForLineAsync(host, "ready: ");
+        var ready = await host.WaitForLineAsync("ready: ");
 
         Assert.Contains($"the cache is warm ({worker}/products)", ready, StringComparison.Ordinal);
-        Assert.DoesNotMatch("DataProtection|info: Aspire.Hosting.Dcp", string.Join('\n', host.Lines));
+        Assert.DoesNotMatch("DataProtection|info: ", host.Output);
+        Assert.Matches(
+            "(?s)waiting: for Aspire.*waiting: for the build.*waiting: for the workers[^\n]*\n\n" +
+            "(?-s)worker: http.*\ndashboard: http.*\ndashboard-admin: http.*\naspire: http.*\n\n",
+            host.Output);
+        var aspire = new Uri(await host.AddressAsync("aspire"));
+        Assert.Single(host.Lines, line => line.Contains(aspire.Authority, StringComparison.Ordinal));
 
         using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", Token) } };
         using var killed = await http.PostAsync(new Uri($"{worker}/election/leader-election-demo/kill"), null);
@@ -72,15 +78,20 @@ public sealed class AppHostServersTests
         using var host = Start(engines, "--servers", "auto", "--Logging:LogLevel:Aspire.Hosting.Dcp=Information");
 
         Assert.Equal(
-            "redis: runs in a container, because podman is available", await WaitForLineAsync(host, "redis: "));
+            "redis: runs in a container, because podman is available", await host.WaitForLineAsync("redis: "));
         Assert.Equal(
-            "postgres: runs in a container, because podman is available", await WaitForLineAsync(host, "postgres: "));
+            "postgres: runs in a container, because podman is available", await host.WaitForLineAsync("postgres: "));
         Assert.Contains(
             "--container-runtime \"podman\"",
-            await WaitForLineAsync(host, "      Starting DCP"),
+            await host.WaitForLineAsync("      Starting DCP"),
             StringComparison.Ordinal);
-        Assert.Contains(engines.CallsOf("podman"), c =>
-            c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
+        // A trial of another version would download a second image.
+        var aspire = DistributedApplication.CreateBuilder();
+        foreach (var server in new IResource[] { aspire.AddRedis("a").Resource, aspire.AddPostgres("b").Resource })
+        {
+            Assert.True(server.TryGetContainerImageName(out var image));
+            Assert.Contains($"image inspect {image}", engines.CallsOf("podman"));
+        }
     }
 
     [Theory, AlsoTimed]
@@ -99,7 +110,7 @@ public sealed class AppHostServersTests
         Assert.StartsWith(
             $"{store}: the workers use the embedded Garnet as their Redis store and SQLite as their database, " +
             $"because {DockerError}, and this machine has no ",
-            await WaitForLineAsync(host, $"{store}: "),
+            await host.WaitForLineAsync($"{store}: "),
             StringComparison.Ordinal);
         await Wait.UntilTrueAsync("the migration creates the database", Wait.Startup, () =>
             host.Folders.Any(folder => File.Exists(Path.Combine(folder, "products.db"))) ? null : "it does not exist");
@@ -113,7 +124,7 @@ public sealed class AppHostServersTests
         using var host = new AppHostProcess(
             new Dictionary<string, string>(), "--servers", "embedded", "--replicas=1", "--GarnetAssembly=missing.dll");
 
-        var line = await WaitForLineAsync(host, "redis: ");
+        var line = await host.WaitForLineAsync("redis: ");
         Assert.Matches("^redis: not started, because .*, and Garnet failed: .*; using the file store instead$", line);
         await host.AddressAsync("worker");
         Assert.Single(host.Folders);
@@ -125,7 +136,7 @@ public sealed class AppHostServersTests
     public async Task A_stop_while_Aspire_builds_the_projects_prints_no_error_and_leaves_nothing_behind()
     {
         using var host = new AppHostProcess(new Dictionary<string, string>(), "--store", "file");
-        await host.AddressAsync("aspire");
+        await host.WaitForLineAsync("waiting: for the build");
 
         await StopAndAssertCleanAsync(host);
 
@@ -142,11 +153,12 @@ public sealed class AppHostServersTests
         programs.Add("redis-server", "*) exit 3 ;;");
         using var host = Start(programs, "--servers", "local");
 
-        var line = await WaitForLineAsync(host, "redis: not healthy");
+        var line = await host.WaitForLineAsync("redis: not healthy");
         Assert.EndsWith(
             "its console log is in the Aspire dashboard. To run without it, use --store file",
             line,
             StringComparison.Ordinal);
+        Assert.Contains(host.Lines, each => each.StartsWith("aspire: http", StringComparison.Ordinal));
     }
 
     private static async Task StopAndAssertCleanAsync(AppHostProcess host)
@@ -161,9 +173,4 @@ public sealed class AppHostServersTests
 
     private static AppHostProcess Start(FakeExecutables engines, params string[] args) =>
         new(new Dictionary<string, string> { ["PATH"] = engines.Path }, args);
-
-    private static Task<string> WaitForLineAsync(AppHostProcess host, string prefix) =>
-        Wait.UntilAsync<string>($"the line '{prefix}…'", Wait.Startup, () => Task.FromResult((
-            host.Lines.FirstOrDefault(l => l.StartsWith(prefix, StringComparison.Ordinal)),
-            string.Join('\n', host.Lines.Concat(host.Errors)))));
 }

@@ -43,6 +43,7 @@ internal sealed partial class DemoCopy : IDisposable
         Write(file, text.Replace(original, replacement, StringComparison.Ordinal));
     }
 
+    /// <summary>Builds the AppHost, which builds the other projects when it starts.</summary>
     public async Task BuildAsync()
     {
         var start = new ProcessStartInfo("dotnet", ["build", PathOf("AppHost"), "-v:q", "-nodeReuse:false"])

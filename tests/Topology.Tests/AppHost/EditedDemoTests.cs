@@ -13,19 +13,18 @@ public sealed class EditedDemoTests : IDisposable
     private readonly HttpClient http = new();
 
     [Fact]
-    public async Task Each_edit_takes_effect_or_is_refused_in_one_line()
+    public async Task Each_edit_takes_effect_and_a_compiler_error_ends_the_start()
     {
-        var localServers = MachineServers.Prefer(["--store", "redis", "--Orders=true"]);
+        var localServers = MachineServers.Prefer(["--store", "redis"]);
         EditAppHost();
         EditWorker();
         AddReader();
         await demo.BuildAsync();
 
         await AssertPublishesOneVolumeAsync();
-        await AssertSqliteRefusesTheDatabaseAsync();
-        var firstPassword = await AssertRunsAsync(localServers);
-        var secondPassword = await AssertRunsAsync("--servers", "embedded");
-        Assert.True(firstPassword == secondPassword, "The second start has another password than the data volume.");
+        await AssertRunsAsync(localServers);
+        await AssertRunsAsync("--servers", "embedded");
+        await AssertReportsCompilerErrorAsync();
     }
 
     public void Dispose()
@@ -36,18 +35,15 @@ public sealed class EditedDemoTests : IDisposable
 
     private void EditAppHost()
     {
-        demo.Replace(AppHost, "(\"redis\")", "(\"cache\")");
-        demo.Replace(AppHost, "(\"postgres\")", "(\"sql\").WithDataVolume(\"mine\")");
+        demo.Replace(AppHost, "AddPostgres(\"postgres\")", "AddPostgres(\"postgres\").WithDataVolume(\"mine\")");
         demo.Replace(AppHost, "\"worker\"", "\"backend\"");
         demo.Replace(AppHost, "\"dashboard\"", "\"status\"");
         demo.Replace(AppHost, "leader-election-demo", "shop");
-        demo.Replace(AppHost, "WithReplicas(3)", "WithEnvironment(\"AspireElection__NodeId\", \"from-variable\")");
-        demo.Replace(AppHost, "await Demo.", """
-            if (builder.Configuration["Orders"] == "true") worker.WaitFor(postgres.AddDatabase("orders"));
-            builder.AddDotnetProject("reader", "../Reader").WithHttpEndpoint().WithReference(redis).WaitFor(redis);
-            var password = await postgres.Resource.PasswordParameter.GetValueAsync(default);
-            File.WriteAllText(Path.Combine(builder.AppHostDirectory, "../password"), password);
-            await Demo.
+        demo.Replace(AppHost, "defaultReplicas: 3", "defaultReplicas: 1");
+        demo.Replace(AppHost, "await using var app", """
+            worker.WithEnvironment("AspireElection__NodeId", "from-variable");
+            builder.AddDotnetProject("reader", "../Reader").WithHttpEndpoint().WithReference(redis!).WaitFor(redis!);
+            await using var app
             """);
     }
 
@@ -71,7 +67,7 @@ public sealed class EditedDemoTests : IDisposable
             using AspireElection.Hosting;
 
             var builder = WebApplication.CreateBuilder(args);
-            builder.AddElection("shop", options => options.Observer = true).UseRedis("cache")
+            builder.AddElection("shop", options => options.Observer = true).UseRedis("redis")
                 .AddWarmCache<Item[]>("catalog");
             var app = builder.Build();
             app.MapGet("/", (WarmCache<Item[]> items, CancellationToken token) => items.GetAsync(token));
@@ -88,21 +84,22 @@ public sealed class EditedDemoTests : IDisposable
         await host.WaitForExitAsync(Wait.Startup);
 
         var resources = JsonNode.Parse(await File.ReadAllTextAsync(path))!["resources"]!;
-        Assert.Equal("mine", (string?)Assert.Single(resources["sql"]!["volumes"]!.AsArray())!["name"]);
+        Assert.Equal("mine", (string?)Assert.Single(resources["postgres"]!["volumes"]!.AsArray())!["name"]);
         Assert.Equal("redis", (string?)resources["backend"]!["env"]!["ELECTION_STORE"]);
     }
 
-    private async Task AssertSqliteRefusesTheDatabaseAsync()
+    private async Task AssertReportsCompilerErrorAsync()
     {
-        using var host = demo.Start("--servers", "embedded", "--Orders=true");
+        demo.Write("Workers/Broken.cs", "internal sealed class Broken : Missing;");
+        using var host = demo.Start("--store", "file");
         await host.WaitForExitAsync(Wait.Startup);
 
-        Assert.Equal(2, host.ExitCode);
-        Assert.Matches("^orders: needs the server 'sql'", Assert.Single(host.Errors, line => line.Length > 0));
+        Assert.Equal(1, host.ExitCode);
+        Assert.Single(host.Output.Split('\n'), line => line.Contains("Broken.cs(1,32): error CS0246"));
+        Assert.DoesNotMatch("Exception|restarting", host.Output);
     }
 
-    /// <summary>Returns the password that PostgreSQL had in this run.</summary>
-    private async Task<string> AssertRunsAsync(params string[] args)
+    private async Task AssertRunsAsync(params string[] args)
     {
         using var host = demo.Start(args);
         await WaitForTextAsync(host, "reader", "/", "\"Tea\"");
@@ -112,10 +109,8 @@ public sealed class EditedDemoTests : IDisposable
         Assert.Equal("shop", (string?)election["election"]);
         Assert.Equal(7, (int)election["priority"]!);
         Assert.InRange((double)election["leaseRemainingMs"]!, 600_000, 1_800_000);
-        Assert.Contains(host.Lines, line => line.StartsWith("sql: the volume at", StringComparison.Ordinal));
         host.Send(Signal.Terminate);
         await host.WaitForExitAsync(Wait.Startup);
-        return await File.ReadAllTextAsync(demo.PathOf("password"));
     }
 
     private async Task<string> WaitForTextAsync(AppHostProcess host, string resource, string path, string expected)

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace AspireElection.Tests.AppHost;
 
 /// <summary>Starts the AppHost from a shell that defines variables for another application.</summary>
@@ -31,17 +33,21 @@ public sealed class InheritedVariableTests
         });
     }
 
-    [Fact]
-    public async Task The_AppHost_says_where_to_find_the_reason_if_a_worker_rejects_its_settings()
+    [Theory]
+    [InlineData("worker-1", "LEASE_DURATION", "soon", "soon")]
+    [InlineData("dashboard", "DASHBOARD_ADMIN_TOKEN", "short", "16")]
+    public async Task The_AppHost_prints_the_reason_if_a_project_rejects_its_settings(
+        string process, string variable, string value, string reason)
     {
         AppHostProcess.SkipUnlessLinux();
-        var environment = new Dictionary<string, string> { ["ConnectionStrings__postgres"] = "sqlite:///dev.db" };
+        var environment = new Dictionary<string, string> { [variable] = value };
 
         using var host = new AppHostProcess(environment, "--store", "file", "--replicas", "1");
 
-        var exit = await Wait.UntilAsync("the worker exits", Wait.Startup, () =>
-            Task.FromResult((host.Lines.FirstOrDefault(IsExit), string.Join('\n', host.Lines))));
-        Assert.Matches("code 2; .*settings are invalid.*console log in the Aspire dashboard", exit);
+        var report = $"{process}.* exited with code 2, because its settings are invalid:\n  .*{reason}";
+        await Wait.UntilTrueAsync(
+            "the reason is printed", Wait.Startup, () => Regex.IsMatch(host.Output, report) ? null : host.Output);
+        Assert.DoesNotContain("restarting", host.Output, StringComparison.Ordinal);
     }
 
     private static bool IsExit(string line) => line.Contains("exited with code", StringComparison.Ordinal);

@@ -48,6 +48,8 @@ internal sealed class AppHostProcess : IDisposable
 
     public ConcurrentQueue<string> Errors { get; } = [];
 
+    public string Output => string.Join('\n', Lines.Concat(Errors));
+
     public int ExitCode => process.ExitCode;
 
     /// <summary>The temporary folders of this AppHost that currently exist.</summary>
@@ -65,12 +67,13 @@ internal sealed class AppHostProcess : IDisposable
             "The test sends Linux signals and finds the AppHost's child processes through /proc.");
 
     /// <summary>Waits for the AppHost to print an unindented <c>name: URL</c> line, and returns the URL.</summary>
-    public Task<string> AddressAsync(string name) =>
-        Wait.UntilAsync<string>($"the line '{name}: …'", Wait.Startup, () => Task.FromResult((
-            Lines.FirstOrDefault(l => l.StartsWith(name + ": http", StringComparison.Ordinal))?[(name.Length + 2)..],
-            process.HasExited
-                ? $"exited with {process.ExitCode}: {string.Join(' ', Errors)}"
-                : string.Join('\n', Lines.TakeLast(3)))));
+    public async Task<string> AddressAsync(string name) =>
+        (await WaitForLineAsync($"{name}: http"))[(name.Length + 2)..];
+
+    public Task<string> WaitForLineAsync(string prefix) =>
+        Wait.UntilAsync<string>($"the line '{prefix}…'", Wait.Startup, () => Task.FromResult((
+            Lines.FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal)),
+            process.HasExited ? $"exited with {process.ExitCode}: {Output}" : Output)));
 
     public void Send(int signal) => Signal.Send(process.Id, signal);
 

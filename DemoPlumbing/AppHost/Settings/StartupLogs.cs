@@ -14,6 +14,8 @@ internal static class StartupLogs
         builder.Services.AddOptions<LoggerFilterOptions>().Configure<IServiceProvider>((options, services) =>
         {
             options.Rules.Insert(0, new(null, "Aspire.Hosting.Dcp", LogLevel.Warning, null));
+            // This category would repeat the link to the Aspire dashboard in four forms.
+            options.Rules.Insert(0, new(null, "Aspire.Hosting.DistributedApplication", LogLevel.Warning, null));
             // On a first start, Data Protection warns that the key in the user's profile is not encrypted.
             options.Rules.Insert(0, new(null, "Microsoft.AspNetCore.DataProtection", LogLevel.Error, null));
             // The host logs a stack trace if Ctrl+C interrupts its start, which includes the build of the projects.
