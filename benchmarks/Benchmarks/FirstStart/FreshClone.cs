@@ -21,15 +21,28 @@ internal sealed class FreshClone(string folder, CancellationToken stop)
         await shutdown.WaitForSuccessAsync(s_timeout, stop);
     }
 
-    /// <summary>Returns the time until a worker of the demo serves its products, and stops the demo.</summary>
-    public async Task<TimeSpan> TimeDemoAsync()
+    /// <summary>The embedded servers make the time independent of what this machine has besides the SDK.</summary>
+    public Task<TimeSpan> TimeDemoAsync() => TimeStartAsync("AppHost", "--", "--servers", "embedded");
+
+    public Task<TimeSpan> TimeEmptyApplicationAsync() => TimeStartAsync("benchmarks/EmptyApplication/EmptyAppHost");
+
+    /// <summary>Returns the time that <c>dotnet test</c> takes to pass.</summary>
+    public async Task<TimeSpan> TimeTestsAsync()
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        using var tests = new Command(CreateDotnetCommand("test"));
+        await tests.WaitForSuccessAsync(s_timeout, stop);
+        return Stopwatch.GetElapsedTime(startedAt);
+    }
+
+    /// <summary>Returns the time until a worker of an AppHost serves its products, and stops the AppHost.</summary>
+    private async Task<TimeSpan> TimeStartAsync(params string[] projectAndArguments)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var workerAddress = new TaskCompletionSource<string>();
         var startedAt = Stopwatch.GetTimestamp();
 
-        // The embedded servers make the result independent of what this machine has besides the SDK.
-        var info = CreateDotnetCommand("run", "--project", "AppHost", "--", "--servers", "embedded");
+        var info = CreateDotnetCommand(["run", "--project", .. projectAndArguments]);
         using var demo = new Command(info, line =>
         {
             if (line.StartsWith(WorkerLinePrefix, StringComparison.Ordinal))
@@ -43,15 +56,6 @@ internal sealed class FreshClone(string folder, CancellationToken stop)
 
         await demo.StopAsync(stop);
         return elapsed;
-    }
-
-    /// <summary>Returns the time that <c>dotnet test</c> takes to pass.</summary>
-    public async Task<TimeSpan> TimeTestsAsync()
-    {
-        var startedAt = Stopwatch.GetTimestamp();
-        using var tests = new Command(CreateDotnetCommand("test"));
-        await tests.WaitForSuccessAsync(s_timeout, stop);
-        return Stopwatch.GetElapsedTime(startedAt);
     }
 
     private async Task<bool> RespondsAsync(HttpClient http, string address)

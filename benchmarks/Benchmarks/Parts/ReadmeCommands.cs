@@ -15,9 +15,13 @@ internal sealed class ReadmeCommands : IPart
         var clone = new FreshClone(run.Servers.NewFolder(), run.Stop);
         await clone.CreateAsync();
         Add(FirstStartTable.FirstStart, await clone.TimeDemoAsync());
-        Add(FirstStartTable.SecondStart, await clone.TimeDemoAsync());
+        Add(FirstStartTable.SecondStart, await clone.TimeDemoAsync(), peer: FirstStartTable.EmptyApplication);
+        // The first start of the peer is not comparable, because the demo has already downloaded its packages.
+        await clone.TimeEmptyApplicationAsync();
+        Add(FirstStartTable.EmptyApplication, await clone.TimeEmptyApplicationAsync());
         Add(FirstStartTable.Tests, await clone.TimeTestsAsync());
 
-        void Add(string figure, TimeSpan time) => run.Add(new Figure(figure, "ms", [time.TotalMilliseconds]));
+        void Add(string figure, TimeSpan time, string? peer = null) =>
+            run.Add(new Figure(figure, "ms", [time.TotalMilliseconds]) { Peer = peer });
     }
 }

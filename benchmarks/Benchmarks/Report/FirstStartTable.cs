@@ -5,6 +5,7 @@ internal sealed class FirstStartTable(Findings findings)
 {
     public const string FirstStart = "`dotnet run --project AppHost`, first start";
     public const string SecondStart = "`dotnet run --project AppHost`, second start";
+    public const string EmptyApplication = "an empty Aspire application, second start";
     public const string Tests = "`dotnet test`";
 
     /// <summary>The text of this part in <see cref="MethodPage"/>.</summary>
@@ -12,9 +13,11 @@ internal sealed class FirstStartTable(Findings findings)
         The commands run once each, in this order, in a fresh clone with empty NuGet caches. The times include
         building, and restoring from a nearby package mirror, so a slower source adds to them. The demo uses
         `--servers embedded`, as on a machine with only the SDK, and has started when a worker serves `/products`.
+        The empty Aspire application, in `benchmarks/EmptyApplication`, also has three workers and a page, but each has
+        only one empty endpoint, and there are no servers.
         """;
 
-    private static readonly string[] s_figures = [FirstStart, SecondStart, Tests];
+    private static readonly string[] s_figures = [FirstStart, SecondStart, EmptyApplication, Tests];
 
     /// <summary>The section of the benchmark page.</summary>
     public string Section => $"""
