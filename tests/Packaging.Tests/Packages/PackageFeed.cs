@@ -8,12 +8,7 @@ public sealed class PackageFeed : IDisposable
     private readonly LockFolder _folder = new();
     private readonly Lazy<Task> _packing;
 
-    public PackageFeed() => _packing = new(() => Command.SucceedAsync(
-        "dotnet",
-        [
-            "pack", "AspireElection.sln", "--no-build", "-c", Command.Configuration, "-o", Packages,
-            $"-p:MinVerVersionOverride={Version}", "-v", "q",
-        ]));
+    public PackageFeed() => _packing = new(PackAsync);
 
     public static string Version { get; } = $"1.0.0-test.{Environment.ProcessId}";
 
@@ -101,4 +96,13 @@ public sealed class PackageFeed : IDisposable
     }
 
     public void Dispose() => _folder.Dispose();
+
+    private async Task PackAsync()
+    {
+        string[] options = ["-c", Command.Configuration, "-o", Packages, $"-p:MinVerVersionOverride={Version}", "-v:q"];
+        await Command.SucceedAsync("dotnet", ["pack", "AspireElection.sln", "--no-build", .. options]);
+        // The tests' build has only one of this package's two frameworks.
+        await Command.SucceedAsync(
+            "dotnet", ["pack", "Election/Aspire", $"-p:ArtifactsPath={_folder.Path}/artifacts", .. options]);
+    }
 }
