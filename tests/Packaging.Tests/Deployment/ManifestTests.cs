@@ -75,6 +75,7 @@ public sealed class ManifestTests : IDisposable
             "all workers see the leader",
             started.GetOutput,
             s_timeout);
+        await started[0].WaitUntilListeningAsync();
         using var http = new HttpClient();
         var products = await http.GetStringAsync($"{started[0].Address}/products");
         Assert.Contains("Ballot box", products, StringComparison.Ordinal);
@@ -155,7 +156,7 @@ public sealed class ManifestTests : IDisposable
         setting => Assert.Contains(setting, manifest, StringComparison.Ordinal));
 
     /// <summary>
-    /// Starts a process with only the environment variables of the Aspire manifest and the container image.
+    /// Starts a process with only the environment variables of the Aspire manifest and an address.
     /// </summary>
     private WorkerProcess Start(PublishedManifest manifest, string resource, string project)
     {
@@ -164,7 +165,7 @@ public sealed class ManifestTests : IDisposable
         info.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
         // The deployment chooses the port, and the replicas share this machine.
         var variables = manifest.Environment(resource).Where(variable => variable.Key != "HTTP_PORTS");
-        info.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
+        info.Environment["ASPNETCORE_URLS"] = "http://127.0.0.1:0";
         return new WorkerProcess(info, variables.Select(variable => $"{variable.Key}={variable.Value}"));
     }
 }
