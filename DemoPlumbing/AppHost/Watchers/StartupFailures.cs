@@ -30,7 +30,7 @@ internal sealed class StartupFailures(IServiceProvider services, Links links) : 
 
         // Aspire has logged the compiler's errors when it gives up on the workers.
         await Notifications.WaitForResourceAsync(links.WorkerResource.Name, HasEnded, stopping);
-        await Console.Error.WriteLineAsync("The build of the projects failed. Fix the errors above, and start again");
+        Console.Error.WriteLine("The build of the projects failed. Fix the errors above, and start again");
         Environment.ExitCode = 1;
         Lifetime.StopApplication();
     }
