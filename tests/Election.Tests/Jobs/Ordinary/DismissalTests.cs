@@ -1,3 +1,4 @@
+using AspireElection.Hosting;
 using AspireElection.Jobs;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
@@ -52,21 +53,84 @@ public sealed class DismissalTests
         Assert.Equal(0, cluster.Measure(Gauge));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Dismissing_the_latest_failed_run_ends_every_report_also_under_the_next_leader(bool isPartitioned) =>
+        Deployment.Run(async cluster =>
+        {
+            string[] tenants = isPartitioned ? ["a"] : [];
+            var job = new Nights(cluster, tenants) { Retry = JobRetry.Never, Fails = (_, _) => true };
+            var replica = await cluster.StartAsync(job.Add);
+            await job.UntilAsync(1, 20 * 60);
+
+            Assert.True(await replica.Node.DismissOccurrenceAsync(Nights.Name, job[0]));
+            await cluster.DelayAsync(10);
+            await cluster.AssertReportedAsync(replica, "No route.");
+
+            Assert.True(await replica.Node.DismissOccurrenceAsync(Nights.Name, job[1]));
+            await cluster.DelayAsync(10);
+            await AssertNothingIsReportedAsync(cluster);
+
+            await cluster.RollAsync(job.Add);
+            await cluster.DelayAsync(30);
+            await AssertNothingIsReportedAsync(cluster);
+            Assert.Equal((0, 2), (cluster.Measure(Gauge), job.Starts.Count));
+        });
+
     [Fact]
-    public void The_latest_occurrence_stays_dismissed_under_the_next_leader_and_the_job_stays_unhealthy() =>
+    public void A_dismissal_without_a_leader_ends_the_report_when_there_is_one() => Deployment.Run(async cluster =>
+    {
+        var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
+        var first = await cluster.StartAsync(job.Add);
+        await job.UntilAsync(0, 20 * 60);
+        await cluster.StopAsync(first);
+        var observer = await cluster.StartAsync(_ => { }, "Observer=true");
+
+        Assert.Equal(1, await observer.Node.DismissUnfinishedRunsAsync(Nights.Name, RunFilter.All));
+        await cluster.StartAsync(job.Add);
+        await cluster.DelayAsync(30);
+
+        await AssertNothingIsReportedAsync(cluster);
+    });
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public void After_a_pause_only_the_dismissal_of_the_failed_run_ends_its_report(int dismissed, bool staysFailed) =>
         Deployment.Run(async cluster =>
         {
             var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
-            var node = (await cluster.StartAsync(job.Add)).Node;
+            var replica = await cluster.StartAsync(job.Add);
             await job.UntilAsync(0, 60);
-
-            Assert.True(await node.DismissOccurrenceAsync(Nights.Name, job[0]));
+            await replica.Node.PauseJobAsync(Nights.Name);
+            await job.UntilAsync(1, 60);
+            await replica.Node.ResumeJobAsync(Nights.Name);
             await cluster.DelayAsync(10);
-            await cluster.RollAsync(job.Add);
+            Assert.Equal("0 failed, 1 missed", await job.UnfinishedAsync());
+
+            await replica.Node.DismissOccurrenceAsync(Nights.Name, job[dismissed]);
+            await cluster.DelayAsync(10);
+
+            Assert.Equal(staysFailed, (await job.StateAsync()).Status == LeaderJobStatus.Failed);
+            Assert.Equal(staysFailed, await Deployment.HealthOfAsync(replica) != "");
+        });
+
+    [Fact]
+    public void A_failed_extra_run_stays_reported_if_an_earlier_occurrence_is_dismissed() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Nights(cluster) { Retry = JobRetry.Never };
+            job.Fails = (_, time) => time != job[1];
+            var replica = await cluster.StartAsync(job.Add);
+            await job.UntilAsync(1, 60);
+            await replica.Node.RunJobAsync(Nights.Name);
             await cluster.DelayAsync(30);
 
-            Assert.Equal(("", 1), (await job.UnfinishedAsync(), job.Starts.Count));
-            Assert.Contains("No route.", await Deployment.HealthOfAsync(cluster.Replicas[0]), StringComparison.Ordinal);
+            Assert.Equal(1, await replica.Node.DismissUnfinishedRunsAsync(Nights.Name, RunFilter.All));
+            await cluster.DelayAsync(10);
+
+            await cluster.AssertReportedAsync(replica, "No route.");
         });
 
     [Fact]
@@ -95,4 +159,15 @@ public sealed class DismissalTests
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => node.DismissOccurrenceAsync(Nights.Name, job[0]));
     });
+
+    private static async Task AssertNothingIsReportedAsync(Deployment cluster)
+    {
+        await cluster.AssertHealthyAsync();
+        var node = cluster.Replicas[^1].Node;
+        var state = Assert.Single(await node.GetJobsAsync());
+        Assert.Equal((LeaderJobStatus.Waiting, null), (state.Status, state.LastError));
+        var report = await new WorkReporter(node, node.Work, new(node.Context.Clock)).CreateAsync(withRows: true);
+        Assert.Empty(report.Problems);
+        Assert.Equal(("Waiting", null), (Assert.Single(report.Jobs!).Status, report.Jobs![0].Error));
+    }
 }

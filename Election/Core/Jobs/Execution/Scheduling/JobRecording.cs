@@ -26,7 +26,7 @@ internal static class JobRecording
         if (plan.Current?.DroppedAs == PastRun.Canceled)
             state = state with { Interrupted = 0 };
 
-        // A cancel ends the report of a failure.
+        // A cancel or a dismissal ends the report of a failure.
         if (plan.FailedRuns == 0 && state.Status is LeaderJobStatus.Failed or LeaderJobStatus.Waiting)
             state = state with { Status = LeaderJobStatus.Waiting, LastError = null };
 

@@ -131,7 +131,7 @@ internal sealed class ScheduledJob : ActiveWork
         if (schedule.Within(Plan.Schedule) != Plan.Schedule && !Plan.IsRemoved)
             Plan = JobRules.Update(JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now), commands, now);
 
-        if (Plan.Failures == FailureState.None)
+        if (Plan.Failures == Plan.Failures.WithoutFailedAttempts())
         {
             Error = null;
             HasFailedEarlier = false;

@@ -32,6 +32,9 @@ internal sealed record FailureState
         Crashes = Backoff.Crashes,
     };
 
+    /// <summary>Keeps only that a success is missing.</summary>
+    public FailureState WithoutFailedAttempts() => new() { DueSince = DueSince, FirstAttemptUntil = FirstAttemptUntil };
+
     /// <summary>Expects a success from the given time on, unless an earlier one is already missing.</summary>
     public FailureState Expect(DateTimeOffset since) =>
         DueSince is null ? this with { DueSince = since, FirstAttemptUntil = Unlimited } : this;

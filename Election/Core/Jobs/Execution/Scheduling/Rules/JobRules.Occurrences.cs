@@ -38,6 +38,7 @@ internal static partial class JobRules
         foreach (var dismissal in commands.Dismissals?.ListAfter(plan.ServedDismissal, commands.Key) ?? [])
         {
             var (from, through) = (dismissal.At!.Value, dismissal.Through ?? dismissal.At.Value);
+            plan = EndReport(plan, dismissal);
             // The next term would list a closed current run again.
             if (plan.Current is { } current && dismissal.Covers(current.Time))
                 plan = ForgetClosedRun(MarkRetryServed(plan));
@@ -50,5 +51,27 @@ internal static partial class JobRules
         }
 
         return plan;
+    }
+
+    /// <summary>
+    /// A dismissed occurrence is missing on purpose. The job is no longer failed if that was the last one to have an
+    /// attempt, and no longer overdue if it was the latest.
+    /// </summary>
+    private static JobPlan EndReport(JobPlan plan, RunRequest dismissal)
+    {
+        // The report is then about a run that no dismissal affects.
+        if (plan.Current is { } run && (run.IsOpen || !IsOccurrence(plan, run)))
+            return plan;
+
+        var attempted = plan.Backlog.Unfinished.Ranges.LastOrDefault(range => range.Attempts > 0)?.Last;
+        var failures = plan.Failures;
+        if (IsDismissed(attempted))
+            failures = failures.WithoutFailedAttempts();
+        if (IsDismissed(plan.Current?.Time ?? attempted))
+            failures = failures with { DueSince = null, FirstAttemptUntil = null };
+        return plan with { Failures = failures };
+
+        // A later success has ended the report of an earlier occurrence, so the present one has another cause.
+        bool IsDismissed(DateTimeOffset? time) => time is { } at && dismissal.Covers(at) && !(at < plan.LastDone);
     }
 }
