@@ -25,10 +25,4 @@ internal sealed record RangeQuery(string? From, string? Through, string? Key)
         var isValid = from is null == From is null && through is null == Through is null;
         return isValid ? new() { From = from, Through = through, Key = Key } : null;
     }
-
-    public string ToQueryString()
-    {
-        var given = Names.Zip([From, Through, Key], KeyValuePair.Create).Where(each => each.Value is not null);
-        return QueryString.Create(given).ToString();
-    }
 }

@@ -14,7 +14,7 @@ internal sealed class RowLinks(Uri? separatePage, Func<string?> findDashboard)
     }
 
     /// <summary>A row's telemetry tabs are empty, because telemetry belongs to the replica that sent it.</summary>
-    public IEnumerable<UrlSnapshot> ForJob(string election, string job, List<ReplicaReport> replicas)
+    public IEnumerable<UrlSnapshot> ForJob(string election, string job, bool hasTraces, List<ReplicaReport> replicas)
     {
         if (FindPage(replicas) is { } page)
             yield return Link("Runs", $"{page.TrimEnd('/')}/{AppHostProtocol.JobPageLink(election, job)}", 2);
@@ -22,7 +22,8 @@ internal sealed class RowLinks(Uri? separatePage, Func<string?> findDashboard)
         if (findDashboard() is not { } dashboard)
             yield break;
 
-        yield return Link("Traces of runs", dashboard + AppHostProtocol.JobTracesLink(election, job), 1);
+        if (hasTraces)
+            yield return Link("Traces of runs", dashboard + AppHostProtocol.JobTracesLink(election, job), 1);
         yield return Link("Logs of runs", dashboard + AppHostProtocol.JobLogsLink(election, job), 0);
     }
 

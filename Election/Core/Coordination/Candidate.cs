@@ -201,11 +201,11 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task PauseJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.SetPausedAsync(job, isPaused: true, user: null, cancellationToken);
+        Work.Operator.SetPausedAsync(job, isPaused: true, cancellationToken);
 
     /// <inheritdoc/>
     public Task ResumeJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.SetPausedAsync(job, isPaused: false, user: null, cancellationToken);
+        Work.Operator.SetPausedAsync(job, isPaused: false, cancellationToken);
 
     /// <inheritdoc/>
     public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
@@ -217,7 +217,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task<bool> CancelJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.CancelAsync(job, user: null, cancellationToken);
+        Work.Operator.CancelAsync(job, cancellationToken);
 
     /// <inheritdoc/>
     public Task<bool> RetryJobAsync(

@@ -106,6 +106,10 @@ internal sealed class ElectionPage : IAsyncDisposable
                 $"the page shows: {last?.Sentence} {last?.Transition}");
         });
 
+    /// <summary>Returns the message of the first confirmation. That of a job command comes from the server.</summary>
+    public Task<string> WaitForConfirmationAsync() => Wait.UntilAsync<string>(
+        "a confirmation", s_timeout, () => Task.FromResult((Confirmations.FirstOrDefault(), "none was shown")));
+
     public async Task<T> EvaluateAsync<T>(string expression)
     {
         var result = await Page.EvaluateAsync(expression)

@@ -95,8 +95,9 @@ public sealed class InvoiceTests
         await time.FillAsync($" {PastNight} ");
         await page.GetByLabel("Key, or empty").FillAsync(" fabrikam ");
         await Button(page, "Run occurrence").ClickAsync();
-        await Expect(page.Locator("#receipt")).ToContainTextAsync($"invoices for {PastNight}, key 'fabrikam' → n1");
-        await Expect(page.Locator("#notes")).ToContainTextAsync($"Run occurrence for {PastNight}, key 'fabrikam' at");
+        var runs = $"1 run of invoices for {PastNight} (key fabrikam).";
+        await Expect(page.Locator("#receipt")).ToContainTextAsync($"Requested {runs}");
+        await Expect(page.Locator("#notes")).ToContainTextAsync($"Requested {runs}");
         var row = page.Locator("#unfinished tbody tr", new() { HasText = PastNight });
         await Expect(row).ToContainTextAsync("1 partition: fabrikam");
 
@@ -104,8 +105,7 @@ public sealed class InvoiceTests
         await page.GetByLabel("Through, or empty").FillAsync(PastNight);
         await page.GetByLabel("Only for this key").FillAsync("fabrikam ");
         await Button(page, "Dismiss all").ClickAsync();
-        await Expect(page.Locator("#receipt"))
-            .ToContainTextAsync($"invoices from {PastNight} through {PastNight}, key 'fabrikam'");
+        await Expect(page.Locator("#receipt")).ToContainTextAsync($"Dismissed {runs}");
         await Expect(row).ToHaveCountAsync(0);
     }
 
@@ -147,7 +147,7 @@ public sealed class InvoiceTests
 
         await row.GetByRole(AriaRole.Button, new() { Name = command }).ClickAsync();
 
-        await Expect(page.Locator("#receipt")).ToContainTextAsync($"{command}: invoices for {printed} → n1 accepted");
+        await Expect(page.Locator("#receipt")).ToContainTextAsync($"1 run of invoices for {printed} (key fabrikam).");
         await Expect(row).ToHaveCountAsync(0);
         // One evaluation reads both figures from the same refresh.
         var figures = await page.EvaluateAsync<string[]>(

@@ -49,7 +49,7 @@ public sealed class OnCallTests(RedisRun run)
         await CheckLayoutAsync(browser, $"jobs-{width}");
         browser.AcceptsConfirmations = false;
         await line.GetByRole(AriaRole.Button, new() { Name = "Run now" }).ClickAsync();
-        Assert.Contains("can be an extra run", Assert.Single(browser.Confirmations), StringComparison.Ordinal);
+        Assert.Contains("latest occurrence", await browser.WaitForConfirmationAsync(), StringComparison.Ordinal);
 
         await page.Locator(".status-banner").GetByRole(AriaRole.Link, new() { Name = Report }).ClickAsync();
 

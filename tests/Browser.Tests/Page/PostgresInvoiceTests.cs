@@ -21,7 +21,7 @@ public sealed class PostgresInvoiceTests(RedisRun run)
         for (var runs = 1; runs <= 2; runs++)
         {
             await page.GetByRole(AriaRole.Button, new() { Name = "Run occurrence" }).ClickAsync();
-            await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("accepted");
+            await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("Requested 1 run of invoices");
             await AspireRun.Expect(done).ToHaveCountAsync(runs);
         }
 

@@ -38,8 +38,8 @@ public sealed class RepairTests
         await time.FillAsync(Night);
         await time.PressAsync("Enter");
         Assert.StartsWith(
-            $"Run {Night} of invoices for all partitions?",
-            Assert.Single(browser.Confirmations),
+            "Start 2 runs of invoices for 1 Jan 2020 02:00 UTC (keys contoso, fabrikam)?",
+            await browser.WaitForConfirmationAsync(),
             StringComparison.Ordinal);
         browser.AcceptsConfirmations = true;
         await key.FillAsync("contoso");
@@ -87,14 +87,14 @@ public sealed class RepairTests
         await page.GetByLabel("From, or empty").FillAsync("2021-01-01T00:00:00Z");
         await page.GetByLabel("Only for this key").FillAsync("contoso");
         await page.GetByRole(AriaRole.Button, new() { Name = "Retry all" }).ClickAsync();
-        await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("Unfinished runs: 2.");
+        await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("Requested a retry of 2 runs of invoices");
         await Wait.UntilAsync(
             "the range is retried",
             TimeSpan.FromMinutes(1),
             () => Task.FromResult((started.Count >= 2 ? started : null, string.Join(", ", started))));
         Assert.Equal(["contoso 2021", "contoso 2022"], started);
         Assert.StartsWith(
-            "Retry all unfinished runs of invoices from 2021-01-01T00:00:00Z through the last for the key contoso?",
+            "Retry 2 runs of invoices from 1 Jan 2021 02:00 UTC through 1 Jan 2022 02:00 UTC (key contoso)?",
             Assert.Single(browser.Confirmations),
             StringComparison.Ordinal);
 

@@ -22,6 +22,10 @@ public sealed class CommandTimeTests
     }
 
     [Theory]
+    [InlineData("12:00", true, true)]
+    [InlineData("12:14", true, false)]
+    [InlineData("12:14 Europe/Berlin", false, true)]
+    [InlineData("13:14 Europe/Berlin", false, false)]
     [InlineData("24 Oct 02:30", true, true)]
     [InlineData("24 Oct 02:30", false, false)]
     [InlineData("2026-10-24T02:30:00", false, false)]

@@ -50,7 +50,8 @@ public sealed class JobCommandPageTests : PageTestBase
 
         const string Run = "run-occurrence-job";
         Assert.Contains("occurrence", await SendAsync(HttpStatusCode.BadRequest, Run, "2020-01-01T03:00:00Z"));
-        Assert.Contains("key", await SendAsync(HttpStatusCode.NotFound, Run, Night, key: "contoso&key=fabrikam"));
+        Assert.Contains(
+            "has no partition", await SendAsync(HttpStatusCode.BadRequest, Run, Night, key: "contoso&key=fabrikam"));
         Assert.Contains(
             "no unfinished run", await SendAsync(HttpStatusCode.Conflict, "dismiss-job", job: $"invoices/{Night}"));
 

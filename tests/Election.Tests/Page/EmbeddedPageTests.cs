@@ -28,13 +28,13 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
         var paused = await _replicas.PostAsync(two, "drills", Form(page, "pause-job", "report"), SameOrigin);
         Assert.Equal(303, paused.Status);
         page = await _replicas.Http.GetStringAsync(new Uri(one.Root, paused.Location));
-        Assert.Contains("The request to pause report was accepted.", page, StringComparison.Ordinal);
+        Assert.Contains(">Paused report.<", page, StringComparison.Ordinal);
         Assert.Contains("none (paused)", page, StringComparison.Ordinal);
         Assert.Matches(Button("resume-job", "report"), page);
 
         // The script reads the confirmation from the response.
         Assert.Equal(
-            new(200, "The request to run report was accepted."),
+            new(200, "Requested 1 run of report."),
             await _replicas.PostAsync(
                 two, "drills", Form(page, "run-job", "report"), SameOrigin, "Election-Admin: policy"));
         await Wait.UntilAsync(async () => (await one.JobAsync("report")).Runs == 1, "the leader runs the job");
@@ -123,7 +123,7 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
         var paused = await _replicas.PostAsync(two, "drills", Form(page, "pause-job", "relay"), SameOrigin);
         Assert.Equal(303, paused.Status);
         page = await _replicas.Http.GetStringAsync(new Uri(one.Root, paused.Location));
-        Assert.Contains("The request to pause relay was accepted.", page, StringComparison.Ordinal);
+        Assert.Contains(">Paused relay.<", page, StringComparison.Ordinal);
         await PageAsync(one, Button("resume-job", "relay"), "4 partitions: 4 owned, 0 running");
         Assert.Equal(new(202, "resumed relay\n"), await _replicas.PostAsync(two, "shop/jobs/relay/resume"));
         await PageAsync(one, Button("pause-job", "relay"), "4 partitions: 4 owned, 4 running");

@@ -79,7 +79,8 @@ public sealed class JobPageTests : IAsyncDisposable
 
         Assert.Equal(303, response.Status);
         var shown = local.ToString(local.Second == 0 ? "d MMM HH:mm" : "d MMM HH:mm:ss", CultureInfo.InvariantCulture);
-        await ReadAsync(one, response.Location!, $"The request to retry invoices for {shown} ", "Unfinished runs");
+        await ReadAsync(
+            one, response.Location!, $">Requested a retry of 1 run of invoices for {shown} ", "Unfinished runs");
         await Wait.UntilAsync(
             async () => !(await ReadAsync(one, PageOf("invoices"))).Contains(form["retry-job"]), "the run is gone");
         Assert.Single(_succeeded, run => run == time);
@@ -108,7 +109,7 @@ public sealed class JobPageTests : IAsyncDisposable
         Assert.Equal(303, (await _replicas.PostAsync(one, "drills", form, SameOrigin)).Status);
 
         await Wait.UntilAsync(() => _succeeded.Count(run => run == time) == 7, "the seven partitions are retried");
-        await ReadAsync(one, "./", "*/3 * * * * * UTC", "data-confirm=\"Run bill now? If partitions have not finished");
+        await ReadAsync(one, "./", "*/3 * * * * * UTC", "formaction=\"confirm\" name=\"run-job\" value=\"bill\"");
     }
 
     [Theory]

@@ -186,6 +186,45 @@ public sealed class JobRowTests : IAsyncDisposable
         static bool IsScheduled(ResourceEvent row) => row.Snapshot.State?.Text == "Scheduled";
     }
 
+    [Fact]
+    public async Task The_rows_of_cron_jobs_count_their_unfinished_runs()
+    {
+        await StartAsync(
+            builder => builder.CreateResourceBuilder<DotnetProjectResource>("plain")
+                .WithReplicas(1)
+                .WithEnvironment("AspireElection__Jobs__report__Schedule", "* * * * * *")
+                .WithEnvironment("AspireElection__Jobs__bill__Schedule", "* * * * * *"),
+            "report",
+            "bill-2");
+
+        foreach (var job in (string[])["report", "bill"])
+        {
+            await app.ResourceNotifications.WaitForResourceAsync(
+                job,
+                row => row.Snapshot.Properties.Any(property => $"{property.Value}".Contains(" unfinished runs · ")),
+                timeout.Token);
+        }
+    }
+
+    [Fact]
+    public async Task The_row_of_a_service_links_to_its_logs_but_not_to_traces()
+    {
+        hasDashboard = true;
+        await File.WriteAllTextAsync(Path.Combine(folder.FullName, "scheduler.enabled"), "", timeout.Token);
+        await StartAsync(builder =>
+            builder.CreateResourceBuilder<DotnetProjectResource>("plain").WithReplicas(1).WithElection("mail"));
+
+        Assert.Equal(["Logs of runs", "Traces of runs"], await ListLinksAsync("report"));
+        Assert.Equal(["Logs of runs"], await ListLinksAsync("Scheduler"));
+
+        async Task<IEnumerable<string>> ListLinksAsync(string name)
+        {
+            var row = await app.ResourceNotifications.WaitForResourceAsync(
+                name, each => !each.Snapshot.Urls.IsEmpty, timeout.Token);
+            return row.Snapshot.Urls.Select(url => url.DisplayProperties.DisplayName).Order();
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

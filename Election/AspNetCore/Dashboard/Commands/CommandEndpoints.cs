@@ -19,6 +19,12 @@ internal static class CommandEndpoints
     /// <summary>The path that serves the command forms (GET) and accepts their submissions (POST).</summary>
     public const string FormPath = "/drills";
 
+    /// <summary>
+    /// The path that checks a submission without running it, and responds with its confirmation or refusal. It is
+    /// separate from <see cref="FormPath"/>, so that a replica of an earlier release cannot run the command instead.
+    /// </summary>
+    public const string PreviewPath = "/confirm";
+
     /// <summary>The HTML ID of the table of results, to which a form submission redirects.</summary>
     public const string ResultsId = "drills";
 
@@ -33,7 +39,9 @@ internal static class CommandEndpoints
     {
         group.MapGet($"/{Scorecards.Path}", (HttpContext http) => FailoverTestEndpoint.GetScorecard(http, page));
         group.MapGet(FormPath, PageEndpoints.ToDelegate(http => GetFormsAsync(http, page)));
-        group.MapPost(FormPath, PageEndpoints.ToDelegate(http => RunAsync(http, page)))
+        group.MapPost(FormPath, PageEndpoints.ToDelegate(http => RunAsync(http, page, isPreview: false)))
+            .WithMetadata(new RequestSizeLimitAttribute(MaxFormBytes));
+        group.MapPost(PreviewPath, PageEndpoints.ToDelegate(http => PreviewAsync(http, page)))
             .WithMetadata(new RequestSizeLimitAttribute(MaxFormBytes));
     }
 
@@ -55,7 +63,15 @@ internal static class CommandEndpoints
             (nameof(CommandsSection.IsAdmin), isAdmin));
     }
 
-    private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page)
+    private static async Task<IResult> PreviewAsync(HttpContext http, ElectionPage page)
+    {
+        // A page that shows an error repeats this request every few seconds.
+        PageEndpoints.DropTrace(http);
+        using var untraced = Untraced.Start("preview");
+        return await RunAsync(http, page, isPreview: true);
+    }
+
+    private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page, bool isPreview)
     {
         if (RequestOrigin.IsCrossOrigin(http.Request))
             return await page.RejectAsync(StatusCodes.Status403Forbidden, CrossOrigin);
@@ -72,17 +88,16 @@ internal static class CommandEndpoints
                 "The selected election, test, job or member no longer exists. Reload the page.",
                 returnUrl);
         if (submission.Error is { } error)
-            return await page.RejectAsync(StatusCodes.Status400BadRequest, error, returnUrl);
+            return await page.RejectAsync(StatusCodes.Status400BadRequest, error, submission.GetReturnUrl(range));
+        if (!isPreview && submission.IsDuplicate(page.Get<FormNonces>()))
+            return Done(http, submission.IsFromJobPage ? submission.Job!.Link : $"{returnUrl}#{ResultsId}");
 
-        var jobPage = submission.Job is { } job && form.ContainsKey(CommandSubmission.JobPageField)
-            ? PageLinks.Job(submission.Election, job)
-            : null;
-        if (submission.IsDuplicate(page.Get<FormNonces>()))
-            return Done(http, jobPage ?? $"{returnUrl}#{ResultsId}");
+        if (submission.Job is not null)
+            return await JobCommandEndpoint.RunAsync(http, page, submission, range, isPreview);
 
-        return submission.Job is null
-            ? await FailoverTestEndpoint.RunAsync(http, page, submission, range)
-            : await JobCommandEndpoint.RunAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
+        return isPreview
+            ? FailoverTestEndpoint.Preview(page, submission)
+            : await FailoverTestEndpoint.RunAsync(http, page, submission, range);
     }
 
     private static async Task<CommandSubmission?> ReadAsync(IFormCollection form, ElectionPage page)

@@ -13,36 +13,20 @@ namespace AspireElection.Dashboard.Commands;
 internal sealed record CommandReceipt(string Election, CommandKind Kind, string? Job)
 {
     private const string KindField = "accepted";
+    private const string StoredField = "stored";
 
-    public RunScope Runs { get; init; } = RunScope.WholeJob;
+    /// <summary>Identifies the <see cref="CommandSummary"/> of a job command, which is in the store.</summary>
+    public DateTimeOffset? At { get; init; }
 
-    /// <inheritdoc cref="CommandSubmission.Scope"/>
-    public string Scope { get; init; } = "";
-
-    public string Text => Job is null
+    public string Text { get; private init; } = Job is null
         ? $"The leader of {Election} accepted the request to resign."
-        : $"The request to {Action} {Job}{Scope} was accepted.";
+        : $"The command '{Kind.Title}' for {Job} was accepted.";
 
-    private string Action => Kind.JobCommand switch
-    {
-        OperatorCommand.RunPartition or OperatorCommand.RunOccurrence => OperatorCommand.Run,
-        OperatorCommand.RetryRange => "retry the unfinished runs of",
-        OperatorCommand.DismissRange => "dismiss the unfinished runs of",
-        var verb => verb!,
-    };
-
-    private string Query => QueryString.Create(
-        new Dictionary<string, string?>
-        {
-            [KindField] = Kind.Name,
-            [CommandSubmission.TimeField] = RunScope.Format(Runs.Time),
-            [CommandSubmission.FromField] = RunScope.Format(Runs.From),
-            [CommandSubmission.ThroughField] = RunScope.Format(Runs.Through),
-            [CommandSubmission.PartitionField] = Runs.Key is null ? null : CommandSubmission.IdOf(Job!, Runs.Key),
-        }.Where(each => each.Value is not null)).Value![1..];
+    private string Query =>
+        $"{KindField}={Kind.Name}" + (At is null ? "" : $"&{StoredField}={Uri.EscapeDataString(RunScope.Format(At)!)}");
 
     /// <summary>
-    /// Reads the receipt from the query string, or returns null if there is none. Only known names and times are
+    /// Reads the receipt from the query string, or returns null if there is none. Only known names are
     /// accepted, so that a link cannot put arbitrary text on the page.
     /// </summary>
     public static async Task<CommandReceipt?> ReadAsync(HttpContext http, ElectionPage page)
@@ -63,14 +47,12 @@ internal sealed record CommandReceipt(string Election, CommandKind Kind, string?
         if (job is null)
             return null;
 
-        var runs = new RunScope
-        {
-            Key = job.FindKey(query[CommandSubmission.PartitionField]),
-            Time = AdminJobCommands.ParseTime(query[CommandSubmission.TimeField]),
-            From = AdminJobCommands.ParseTime(query[CommandSubmission.FromField]),
-            Through = AdminJobCommands.ParseTime(query[CommandSubmission.ThroughField]),
-        };
-        return new(election, kind, job.Name) { Runs = runs, Scope = runs.Describe(job.Zone, now) };
+        var receipt = new CommandReceipt(election, kind, job.Name);
+        var last = monitors.SnapshotOf(election).Commands.LastOf(job.Name);
+        // Another command may have followed.
+        return last is not null && last.At == AdminJobCommands.ParseTime(query[StoredField])
+            ? receipt with { Text = new JobCommandText(job, now).Receipt(last) }
+            : receipt;
     }
 
     /// <summary>Returns the link to the job's page with this receipt.</summary>

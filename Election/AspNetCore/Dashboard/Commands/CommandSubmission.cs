@@ -4,6 +4,7 @@ using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.FailoverTests;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.JobViews;
+using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
@@ -17,7 +18,7 @@ namespace AspireElection.Dashboard.Commands;
 /// <param name="Nonce">The form's nonce, which identifies a duplicate submission.</param>
 /// <param name="Job">The job that the command applies to, or null for a failover test.</param>
 internal sealed record CommandSubmission(
-    string Election, CommandKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
+    string Election, CommandKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, JobLine? Job = null)
 {
     /// <summary>The names of the fields of the command form.</summary>
     public const string ElectionField = "election", KindField = "drill", NodeField = "node",
@@ -32,19 +33,24 @@ internal sealed record CommandSubmission(
     /// <summary>The fields in which an admin enters the ends of a range of unfinished runs.</summary>
     public const string FromField = "from", ThroughField = "through";
 
+    /// <summary>The field in which a confirmation has the number of runs that it has shown.</summary>
+    public const string MaxRunsField = "confirmed";
+
     /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
     public RunScope Runs { get; init; } = RunScope.WholeJob;
 
-    /// <summary>The text of <see cref="Runs"/>, in the job's time zone.</summary>
-    public string Scope { get; init; } = "";
+    /// <inheritdoc cref="OperatorCommand.MaxRuns"/>
+    public long? MaxRuns { get; init; }
+
+    public bool IsFromJobPage { get; init; }
 
     /// <summary>Why a field that the admin has filled in is invalid, or null.</summary>
     public string? Error { get; init; }
 
     /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
-    private string? Subject => Job is null ? null : Kind.Name + Job + RunRequest.Hash(string.Join(
+    private string? Subject => Job is null ? null : Kind.Name + Job.Name + RunRequest.Hash(string.Join(
         '/', RunScope.Format(Runs.Time), RunScope.Format(Runs.From), RunScope.Format(Runs.Through), Runs.Key));
 
     /// <summary>Identifies an unfinished run in a form.</summary>
@@ -52,6 +58,9 @@ internal sealed record CommandSubmission(
 
     /// <summary>Identifies a partition in a form, which would alter some keys. Its index can change.</summary>
     public static string IdOf(string job, string key) => $"{job}/{RunRequest.Hash(key)}";
+
+    /// <summary>Returns the link to the page that has the form.</summary>
+    public string GetReturnUrl(TimelineRange range) => IsFromJobPage ? Job!.Link : PageLinks.LiveView(range);
 
     /// <summary>
     /// Records the submission, and returns whether it repeats an earlier one. Pausing and resuming are idempotent and
@@ -111,8 +120,25 @@ internal sealed record CommandSubmission(
             (OperatorCommand.RunOccurrence, _) => fields.ReadOccurrence(),
             _ => command.Kind.IsForRange ? fields.ReadRange() : RunScope.WholeJob,
         };
-        return runs is null
-            ? null
-            : command with { Job = job.Name, Runs = runs, Scope = runs.Describe(job.Zone, now), Error = fields.Error };
+        if (runs is null)
+            return null;
+
+        return command with
+        {
+            Job = job,
+            Runs = runs,
+            Error = fields.Error,
+            MaxRuns = ReadMaxRuns(form),
+            IsFromJobPage = form.ContainsKey(JobPageField),
+        };
+    }
+
+    /// <summary>A damaged number confirms nothing.</summary>
+    private static long? ReadMaxRuns(IFormCollection form)
+    {
+        if (!form.TryGetValue(MaxRunsField, out var text))
+            return null;
+
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var runs) ? runs : 0;
     }
 }

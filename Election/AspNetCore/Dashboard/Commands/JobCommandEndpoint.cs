@@ -1,48 +1,85 @@
+using System.Globalization;
 using AspireElection.AspNetCore.Admin;
+using AspireElection.Dashboard.Access;
 using AspireElection.Dashboard.Components;
+using AspireElection.Dashboard.Components.Jobs;
 using AspireElection.Dashboard.Timeline;
+using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Commands;
 
-/// <summary>Runs the job command of an authorized form through this host's candidate.</summary>
+/// <summary>Previews or runs the job command of an authorized form through this host's candidate.</summary>
+/// <remarks>
+/// Each response carries what the next request needs, because that and the live updates may reach other replicas.
+/// </remarks>
 internal static class JobCommandEndpoint
 {
-    /// <summary>
-    /// The response carries the result, because the browser's next request and its live updates may be served by other
-    /// replicas.
-    /// </summary>
     public static async Task<IResult> RunAsync(
-        HttpContext http, ElectionPage page, CommandSubmission submission, TimelineRange range, bool isFromJobPage)
+        HttpContext http, ElectionPage page, CommandSubmission submission, TimelineRange range, bool isPreview)
     {
-        var candidate = page.Get<PageSettings>().CandidateOf(submission.Election);
-        var result = await ExecuteAsync(http, candidate, submission);
-        if (!result.IsAccepted)
-            return await page.RenderAsync<ErrorPage>(
-                result.StatusCode,
-                (nameof(ErrorPage.Message), $"{submission.Kind.Title} failed: {result.Message}"),
-                (nameof(ErrorPage.ReturnUrl), PageLinks.LiveView(range)),
-                (nameof(ErrorPage.IsOutcomeUnknown), result.StatusCode == StatusCodes.Status503ServiceUnavailable));
-        var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job)
+        var job = submission.Job!;
+        var command = submission.Runs.ToCommand(submission.Kind, job.Name, CommandAudit.UserOf(http)) with
         {
-            Runs = submission.Runs,
-            Scope = submission.Scope,
+            IsPreview = isPreview,
+            MaxRuns = submission.MaxRuns,
         };
-        return CommandEndpoints.IsFromScript(http)
-            ? Results.Text($"{receipt.Text} {result.Note}".TrimEnd())
-            : new SeeOther(isFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range));
+        var candidate = page.Get<PageSettings>().CandidateOf(submission.Election);
+        var result = await AdminJobCommands.ExecuteAsync(http, candidate, command);
+
+        var text = new JobCommandText(job, page.Get<TimeProvider>().GetUtcNow());
+        var returnUrl = submission.GetReturnUrl(range);
+        if (result.IsUnconfirmed)
+        {
+            return await page.RenderAsync<ConfirmationPage>(
+                StatusCodes.Status200OK,
+                (nameof(ConfirmationPage.Question), text.Question(command.Verb, result.Runs)),
+                (nameof(ConfirmationPage.Consequence), text.Consequence(command.Verb, result.Runs)),
+                (nameof(ConfirmationPage.Command), submission.Kind.Title),
+                (nameof(ConfirmationPage.Fields), GetConfirmedFields(http.Request.Form, command, result.Runs)),
+                (nameof(ConfirmationPage.ReturnUrl), returnUrl));
+        }
+
+        if (result.Summary is not { } summary)
+        {
+            return await page.RenderAsync<ErrorPage>(
+                StatusOf(result),
+                (nameof(ErrorPage.Message), $"{submission.Kind.Title} failed: {text.Refusal(command, result)}"),
+                (nameof(ErrorPage.ReturnUrl), returnUrl),
+                (nameof(ErrorPage.IsOutcomeUnknown), result.Outage is not null && !isPreview));
+        }
+
+        if (CommandEndpoints.IsFromScript(http))
+            return Results.Text(text.Receipt(summary));
+
+        var receipt = new CommandReceipt(submission.Election, submission.Kind, job.Name) { At = summary.At };
+        return new SeeOther(submission.IsFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range));
     }
 
-    private static Task<CommandResult> ExecuteAsync(HttpContext http, Candidate candidate, CommandSubmission submission)
+    private static int StatusOf(DispatchResult result) => result switch
     {
-        var command = submission.Kind.JobCommand!;
-        var job = submission.Job!;
-        var runs = submission.Runs;
-        if (submission.Kind.IsForRange)
-            return AdminJobCommands.ExecuteForRangeAsync(http, candidate, command, job, runs.ToRangeQuery());
-        if (runs.Time is null)
-            return AdminJobCommands.ExecuteAsync(http, candidate, command, job, runs.Key);
+        { Outage: not null } => StatusCodes.Status503ServiceUnavailable,
+        { Refusal: ArgumentException } => StatusCodes.Status400BadRequest,
+        _ => StatusCodes.Status409Conflict,
+    };
 
-        var time = RunScope.Format(runs.Time);
-        return AdminJobCommands.ExecuteForOccurrenceAsync(http, candidate, command, job, time, runs.Key);
+    /// <summary>
+    /// Replaces what the user has typed with the times that the question shows, and adds the number of its runs. The
+    /// command then leaves alone whatever fails while the user reads it.
+    /// </summary>
+    private static Dictionary<string, string?> GetConfirmedFields(
+        IFormCollection form, OperatorCommand command, AffectedRuns runs)
+    {
+        var fields = form.ToDictionary(field => field.Key, field => (string?)field.Value);
+        fields[CommandSubmission.NonceField] = FormNonces.Create();
+        fields[CommandSubmission.MaxRunsField] = runs.Count.ToString(CultureInfo.InvariantCulture);
+        if (command.Verb == OperatorCommand.RunOccurrence)
+            fields[CommandSubmission.TimeField] = RunScope.Format(command.ScheduledTime);
+        if (command.IsForRange)
+        {
+            fields[CommandSubmission.FromField] = RunScope.Format(runs.First);
+            fields[CommandSubmission.ThroughField] = RunScope.Format(runs.Last);
+        }
+
+        return fields;
     }
 }

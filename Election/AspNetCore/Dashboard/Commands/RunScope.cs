@@ -1,17 +1,13 @@
 using System.Globalization;
-using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.JobViews;
 using AspireElection.Jobs;
-using AspireElection.Stores;
 
 namespace AspireElection.Dashboard.Commands;
 
 /// <summary>The runs to which a job command is limited. Each member is null if it sets no limit.</summary>
 internal sealed record RunScope
 {
-    private const int MaxKeyLength = 64;
-
     public static RunScope WholeJob { get; } = new();
 
     public string? Key { get; init; }
@@ -25,25 +21,22 @@ internal sealed record RunScope
     /// <summary>The last scheduled time of a range of unfinished runs.</summary>
     public DateTimeOffset? Through { get; init; }
 
-    /// <summary>Formats a time as the admin API takes it.</summary>
+    /// <summary>Formats a time for a form or a link.</summary>
     public static string? Format(DateTimeOffset? time) => time?.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
 
-    /// <summary>Returns a recent occurrence as the job's page prints it.</summary>
-    public static string GetExample(JobLine job, DateTimeOffset now) =>
-        JobText.Time(JobSchedule.ParseCron(job.State.Schedule)?.NextAfter(now.AddDays(-1)) ?? now, job.Zone, now);
-
-    public RangeQuery ToRangeQuery() => new(Format(From), Format(Through), Key);
-
-    /// <summary>Returns what follows the job's name, such as <c> for 8 Jan 02:00 UTC, key 'north'</c>.</summary>
-    public string Describe(TimeZoneInfo? zone, DateTimeOffset now)
+    /// <summary>Returns a recent occurrence as the job's page prints it. It is the same for a whole day.</summary>
+    public static string GetExample(JobLine job, DateTimeOffset now)
     {
-        var times = Phrase("for", Time) + Phrase("from", From) + Phrase("through", Through);
-        if (Key is null)
-            return times;
+        var yesterday = new DateTimeOffset(now.UtcDateTime.Date.AddDays(-1), TimeSpan.Zero);
+        var occurrence = JobSchedule.ParseCron(job.State.Schedule)?.NextAfter(yesterday);
+        return JobText.Time(occurrence ?? yesterday, job.Zone, now);
+    }
 
-        return $"{times}{(times.Length == 0 ? " for" : ",")} key '{UntrustedText.Line(Key, MaxKeyLength)}'";
-
-        string Phrase(string word, DateTimeOffset? time) =>
-            time is null ? "" : $" {word} {JobText.Time(time.Value, zone, now)}";
+    public OperatorCommand ToCommand(CommandKind kind, string job, string user)
+    {
+        var command = new OperatorCommand(kind.JobCommand!, job, user);
+        return command.IsForRange
+            ? command with { Filter = new() { From = From, Through = Through, Key = Key } }
+            : command with { Key = Key, ScheduledTime = Time ?? default };
     }
 }

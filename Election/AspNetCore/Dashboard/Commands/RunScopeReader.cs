@@ -32,7 +32,12 @@ internal sealed class RunScopeReader(IFormCollection form, JobLine job, DateTime
         if (TimeInput.ParseUnambiguous(text, now, IsUtcImplied) is { } time)
             return time;
 
-        var problem = TimeInput.Parse(text, now) is null ? "is not a time" : "can mean more than one time";
+        var problem = "can mean more than one time";
+        if (TimeInput.Parse(text, now) is null)
+            problem = "is not a time";
+        else if (TimeInput.IsLaterToday(text, now))
+            problem = "has no date, and is later than the current time";
+
         Error ??= $"'{UntrustedText.Line(text, TimeInput.MaxLength)}' {problem}. Enter it as the page shows it, such " +
             $"as {RunScope.GetExample(job, now)}, or with an offset, such as 2026-03-01T02:00:00+01:00.";
         return null;

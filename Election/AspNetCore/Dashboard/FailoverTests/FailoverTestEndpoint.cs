@@ -58,6 +58,13 @@ internal static class FailoverTestEndpoint
             page.RejectAsync(status, $"{submission.Kind.Title} failed: {reason}", returnUrl);
     }
 
+    /// <summary>Responds with a conflict while a temporary condition refuses the test.</summary>
+    public static IResult Preview(ElectionPage page, CommandSubmission submission)
+    {
+        var target = FailoverTestTargets.Find(submission, page.Get<ElectionMonitors>().SnapshotOf(submission.Election));
+        return target is null || page.Get<Scorecards>().IsRunning ? Results.Conflict() : Results.NoContent();
+    }
+
     public static IResult GetScorecard(HttpContext http, ElectionPage page)
     {
         http.Response.Headers.CacheControl = "no-store";

@@ -27,10 +27,13 @@ internal static partial class TimeInput
     /// <param name="now">The current time.</param>
     /// <param name="isUtcImplied">Whether a time without a zone is UTC, rather than possibly a local time.</param>
     public static DateTimeOffset? ParseUnambiguous(string text, DateTimeOffset now, bool isUtcImplied) =>
-        Read(text, now) is { IsRepeated: false, MayMeanLastYear: false } input &&
+        Read(text, now) is { IsRepeated: false, MayMeanLastYear: false, IsLaterToday: false } input &&
         (input.HasZone || isUtcImplied)
             ? input.Time
             : null;
+
+    /// <inheritdoc cref="Input.IsLaterToday"/>
+    public static bool IsLaterToday(string text, DateTimeOffset now) => Read(text, now) is { IsLaterToday: true };
 
     private static Input? Read(string text, DateTimeOffset now)
     {
@@ -72,6 +75,7 @@ internal static partial class TimeInput
         return new(Combine(date, time, zone), hasZone, zone.IsAmbiguousTime(date.ToDateTime(time)))
         {
             MayMeanLastYear = lacksYear && date > today.AddDays(1),
+            IsLaterToday = !parts["date"].Success && date < today,
         };
     }
 
@@ -123,5 +127,8 @@ internal static partial class TimeInput
     {
         /// <summary>Whether a date without a year lies ahead, although commands act on the past.</summary>
         public bool MayMeanLastYear { get; init; }
+
+        /// <summary>Whether a time without a date lies ahead, so that it can mean today or yesterday.</summary>
+        public bool IsLaterToday { get; init; }
     }
 }

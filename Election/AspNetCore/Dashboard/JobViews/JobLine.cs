@@ -44,7 +44,10 @@ public sealed record JobLine(string Election, JobState State)
     internal long Unfinished { get; private init; } = State.UnfinishedCount;
 
     /// <inheritdoc cref="JobState.OwedCount"/>
-    internal long Owed { get; private init; }
+    internal long Owed { get; private init; } = State.OwedCount;
+
+    /// <summary>Whether any node is running that could do the work.</summary>
+    internal bool HasCandidates { get; private init; } = true;
 
     /// <summary>Whether the last read of the partitions has failed, so that the state may be out of date.</summary>
     internal bool IsUnreadable { get; private init; }
@@ -55,10 +58,9 @@ public sealed record JobLine(string Election, JobState State)
     /// <summary>Lists all work of an election by name.</summary>
     internal static List<JobLine> AllOf(MonitorSnapshot snapshot, DateTimeOffset now)
     {
-        var hasCandidates = snapshot.Leader is not null ||
-            snapshot.Members.Any(member => member.Role != Role.Observer && !snapshot.IsUnresponsive(member, now));
+        var hasCandidates = HasAnyCandidate(snapshot, now);
         var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).ToHashSet();
-        var partitioned = snapshot.Partitioned.Where(IsListed).Select(work => Of(snapshot, work));
+        var partitioned = snapshot.Partitioned.Where(IsListed).Select(work => Of(snapshot, work, now));
         var recorded = snapshot.Jobs.Select(job => Of(snapshot, job, now));
         // A node can report a job that no leader has recorded.
         var unrecorded = reported.Select(job => new JobLine(snapshot.Election, new() { Job = job, Schedule = "" }));
@@ -82,7 +84,9 @@ public sealed record JobLine(string Election, JobState State)
             return listed;
 
         // A worker that is starting is a member before it reports for its partitions.
-        return snapshot.Partitioned.FirstOrDefault(work => work.Name == name) is { } idle ? Of(snapshot, idle) : null;
+        return snapshot.Partitioned.FirstOrDefault(work => work.Name == name) is { } idle
+            ? Of(snapshot, idle, now)
+            : null;
     }
 
     /// <summary>Returns the key of the partition that a form or a link identifies, or null.</summary>
@@ -91,8 +95,11 @@ public sealed record JobLine(string Election, JobState State)
 
     /// <summary>Takes the counts from the runs that a page shows, which were read at another time.</summary>
     internal JobLine WithCountsOf(JobRuns runs) => IsPartitioned && !IsService && runs.Error is null
-        ? this with { Unfinished = runs.UnfinishedCount, Owed = runs.OwedCount }
+        ? this with { Unfinished = runs.UnfinishedCount, Owed = runs.Owed.Count }
         : this;
+
+    private static bool HasAnyCandidate(MonitorSnapshot snapshot, DateTimeOffset now) => snapshot.Leader is not null ||
+        snapshot.Members.Any(member => member.Role != Role.Observer && !snapshot.IsUnresponsive(member, now));
 
     private static JobLine Of(MonitorSnapshot snapshot, JobState job, DateTimeOffset now)
     {
@@ -100,26 +107,31 @@ public sealed record JobLine(string Election, JobState State)
         var failure = JobFailure.Of(job);
         var isActive = job.Status is not (LeaderJobStatus.Removed or LeaderJobStatus.Disabled);
         var hasFailed = job.Status == LeaderJobStatus.Failed || (failure is not null && isActive);
-        return new(snapshot.Election, job)
+        return new(snapshot.Election, job.WithOwedAt(now))
         {
             Overdue = standing.Overdue > TimeSpan.Zero ? standing.Overdue : null,
             NeedsAttention = hasFailed || standing.Problems.Count > 0,
             Failure = failure,
-            Owed = job.WithOwedAt(now).OwedCount,
+            HasCandidates = HasAnyCandidate(snapshot, now),
         };
     }
 
-    private static JobLine Of(MonitorSnapshot snapshot, PartitionedSnapshot work)
+    private static JobLine Of(MonitorSnapshot snapshot, PartitionedSnapshot work, DateTimeOffset now)
     {
         var state = Summarize(work);
+        var hasCandidates = HasAnyCandidate(snapshot, now);
+        // Nothing is expected of work that the running workers no longer have.
+        var overdue = work.IsRetired && hasCandidates ? null : work.FindOverdue(now);
         return new(snapshot.Election, state)
         {
             IsPartitioned = true,
             Map = work.Map,
-            Unfinished = work.Unfinished,
-            Owed = work.Owed,
+            Unfinished = work.Scan.Unfinished,
+            Owed = work.Scan.Owed,
+            Overdue = overdue,
+            HasCandidates = hasCandidates,
             IsUnreadable = work.Error is not null,
-            NeedsAttention = work.NeedsAttention || state.Status == LeaderJobStatus.Failed,
+            NeedsAttention = work.NeedsAttention || state.Status == LeaderJobStatus.Failed || overdue is not null,
             Failure = work.Failures.Select(failed => failed.Details).FirstOrDefault(details => details is not null),
         };
     }

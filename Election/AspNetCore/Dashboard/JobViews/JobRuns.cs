@@ -19,8 +19,7 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
     /// <summary>The number of all unfinished runs. Each partition has its own for a time.</summary>
     public long UnfinishedCount { get; private init; }
 
-    /// <summary>The number of occurrences that the partitions have yet to catch up.</summary>
-    internal long OwedCount { get; private init; }
+    internal OwedRuns Owed { get; private init; } = OwedRuns.None;
 
     /// <summary>The number of earlier unfinished runs that are not in the rows.</summary>
     public long OmittedCount => UnfinishedCount -
@@ -37,6 +36,7 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
         [.. job.LastRuns.Reverse().Select(run => RunRow.Of(job, run))])
     {
         UnfinishedCount = job.UnfinishedCount,
+        Owed = OwedRuns.Of([(null, job)]),
     };
 
     /// <summary>Groups the unfinished runs of all partitions by their scheduled time.</summary>
@@ -49,11 +49,13 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
         var recent = ListRuns(partitions, state => state.LastRuns)
             .OrderByDescending(each => each.Run.Started)
             .Take(PastRun.Kept);
+        var recorded = partitions.Where(each => each.State is not null)
+            .Select(each => ((string?)each.Partition.Key, each.State!));
         var failures = partitions.Where(each => each.Partition.Status == PartitionStatus.Failed).Take(MaxFailures);
         return new([.. times.Take(MaxTimes).Select(time => Merge([.. time]))], [.. recent.Select(run => Merge([run]))])
         {
             UnfinishedCount = partitions.Sum(each => each.State?.UnfinishedCount ?? 0),
-            OwedCount = partitions.Sum(each => each.State?.OwedCount ?? 0),
+            Owed = OwedRuns.Of([.. recorded]),
             Failures = [.. failures.Select(each => PartitionFailure.Of(each.Partition, each.State))],
         };
     }

@@ -25,10 +25,8 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>The state of one partition of a job, for the schedule and the next run, which the map lacks.</summary>
     internal JobState? Sample { get; init; }
 
-    /// <inheritdoc cref="UnfinishedCounter.Count"/>
-    internal long Unfinished { get; init; }
-
-    internal long Owed { get; init; }
+    /// <summary>The runs that the partitions of a job have left to do.</summary>
+    internal PartitionScan Scan { get; init; } = PartitionScan.None;
 
     /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
     public bool IsRetired => Map is { Nodes.Count: 0 };
@@ -38,6 +36,13 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>The verdict on the stored map, or null if that is outdated or retired.</summary>
     internal JobStanding? Standing =>
         Error is null && !IsRetired && Map is not null ? WorkHealth.Assess(StoredFacts.Of(Map, IsService)) : null;
+
+    /// <summary>Returns for how long a partition without an owner has been overdue, or null.</summary>
+    internal TimeSpan? FindOverdue(DateTimeOffset now)
+    {
+        var overdue = Map is null ? null : WorkHealth.Assess(StoredFacts.OfUnowned(Map, Scan, now)).Overdue;
+        return overdue > TimeSpan.Zero ? overdue : null;
+    }
 
     /// <summary>Returns the error of a partition if it is among <see cref="Failures"/>, and otherwise null.</summary>
     internal JobFailure? FailureOf(PartitionState partition) =>

@@ -14,7 +14,8 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
 
     // It also keeps an abandoned read from overlapping the next one, which the reader does not allow.
     private readonly TimedReader _reads = new(TimeSpan.FromSeconds(2));
-    private readonly UnfinishedCounter _unfinished = new(clock);
+    private readonly TimedReader _scans = new(TimeSpan.FromSeconds(2));
+    private readonly PartitionScanner _scanner = new(clock);
     private long _mapReadAt;
     private long _errorsReadAt;
     private long _sampleReadAt;
@@ -33,10 +34,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
             var map = await _reads.ReadAsync(timeout => _reader.ReadAsync(commands, timeout), stopping);
             var failures = await ReadFailuresAsync(map, stopping);
             var sample = await ReadSampleAsync(map, stopping);
-            var hasOccurrences = sample is { HasCronSchedule: true } || map.RemovedKeys.Count > 0;
-            if (hasOccurrences)
-                await _unfinished.ReadNextAsync(map, stopping);
-
+            var scan = await ScanAsync(map, sample, stopping);
             Snapshot = Snapshot with
             {
                 Map = map,
@@ -44,8 +42,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                 Error = null,
                 Failures = failures,
                 Sample = sample,
-                Unfinished = hasOccurrences ? _unfinished.Count : 0,
-                Owed = hasOccurrences ? _unfinished.OwedCount : 0,
+                Scan = scan,
             };
         }
         catch (Exception exception)
@@ -58,6 +55,22 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
         Snapshot = Snapshot with { Error = StoreOutage.Describe(store.Kind, exception) };
 
     private bool IsSlowReadDue(long readAt) => clock.GetElapsedTime(readAt) >= PartitionMonitor.SlowInterval;
+
+    private async Task<PartitionScan> ScanAsync(PartitionMap map, JobState? sample, CancellationToken stopping)
+    {
+        if (Snapshot.IsService)
+            return PartitionScan.None;
+
+        try
+        {
+            return await _scans.ReadAsync(timeout => _scanner.ReadNextAsync(map, sample, timeout), stopping);
+        }
+        catch (Exception)
+        {
+            // The last values of these partitions stay until the next pass.
+            return Snapshot.Scan;
+        }
+    }
 
     private async Task<JobState?> ReadSampleAsync(PartitionMap map, CancellationToken stopping)
     {

@@ -172,7 +172,14 @@ internal sealed class ElectionMonitor(
                 var reports = ProblemReporter.Read(work.Commands).ToList();
                 Apply(
                     StoreRead.Lists,
-                    p => p with { Members = members, Jobs = work.Jobs, Reports = reports, HasLists = true });
+                    p => p with
+                    {
+                        Members = members,
+                        Jobs = work.Jobs,
+                        Commands = work.Commands,
+                        Reports = reports,
+                        HasLists = true,
+                    });
             }
             catch (Exception exception)
             {

@@ -100,6 +100,9 @@ public sealed record MonitorSnapshot(string Election, string Store)
     /// <summary>The problems that nodes have reported, including nodes that have ended since.</summary>
     internal IReadOnlyList<ProblemReport> Reports { get; init; } = [];
 
+    /// <summary>The stored job commands.</summary>
+    internal JobCommands Commands { get; init; } = JobCommands.None;
+
     /// <summary>Judges one job or service by its stored facts.</summary>
     internal JobStanding Assess(JobState job, DateTimeOffset now) =>
         WorkHealth.Assess(StoredFacts.Of(job, Leader, now));

@@ -30,9 +30,18 @@ internal sealed record OperatorCommand(string Verb, string Job, string User)
     /// <summary>The unfinished runs, if <see cref="IsForRange"/>.</summary>
     public RunFilter Filter { get; init; } = RunFilter.All;
 
+    /// <summary>Whether to resolve the command without storing it.</summary>
+    public bool IsPreview { get; init; }
+
+    /// <summary>The number of runs that the user has confirmed, or null. A command for more is not stored.</summary>
+    public long? MaxRuns { get; init; }
+
     public bool TakesKey => Verb is RunPartition or RunOccurrence or Dismiss;
 
     public bool IsForRange => Verb is RetryRange or DismissRange;
+
+    /// <summary>Whether the command is also accepted if it changes nothing. A script may repeat it.</summary>
+    public bool IsIdempotent => Verb is Pause or Resume;
 
     public bool IsForOccurrence => Verb is Retry or RunOccurrence or Dismiss;
 }
@@ -44,10 +53,14 @@ internal sealed record DispatchResult(bool HasEffect)
     /// <summary>The stored request of a run.</summary>
     public RunRequest? Request { get; init; }
 
-    public RunSelection Selection { get; init; } = RunSelection.All;
+    /// <summary>The runs that the command has affected, or would affect.</summary>
+    public AffectedRuns Runs { get; init; } = AffectedRuns.None;
 
-    /// <summary>The number of unfinished runs that a command for a range affects.</summary>
-    public long Count { get; init; }
+    /// <summary>Whether the command is valid and was not stored, because the user has not confirmed its runs.</summary>
+    public bool IsUnconfirmed { get; init; }
+
+    /// <summary>What the command has done, or null if it was not stored.</summary>
+    public CommandSummary? Summary { get; init; }
 
     /// <summary>Why the command was not stored, or null.</summary>
     public Exception? Refusal { get; init; }
@@ -59,8 +72,23 @@ internal sealed record DispatchResult(bool HasEffect)
 /// <summary>Executes an operator's command within a time limit. The callers only word the result.</summary>
 internal static class JobCommandDispatcher
 {
+    /// <summary>The summary's write continues after this time, and must not delay the command's result.</summary>
+    private static readonly TimeSpan MaxWaitForSummary = TimeSpan.FromSeconds(1);
+
     /// <summary>It takes no token: a client that disconnects must not leave the outcome unknown.</summary>
     public static async Task<DispatchResult> ExecuteAsync(Candidate node, OperatorCommand command, TimeSpan timeLimit)
+    {
+        var result = await TryStoreAsync(node, command, timeLimit);
+        if (result.Summary is { } summary)
+        {
+            await DetachedTask.Start(() => node.Work.Operator.TryRecordAsync(command.Job, summary))
+                .CompletesWithinAsync(MaxWaitForSummary, node.Context.Clock);
+        }
+
+        return result;
+    }
+
+    private static async Task<DispatchResult> TryStoreAsync(Candidate node, OperatorCommand command, TimeSpan timeLimit)
     {
         using var limit = new CancellationTokenSource(timeLimit, node.Context.Clock);
         try
@@ -81,34 +109,35 @@ internal static class JobCommandDispatcher
         JobOperator jobs, OperatorCommand command, CancellationToken limit)
     {
         await RefuseMisplacedKeyAsync(jobs, command, limit);
-        switch (command.Verb)
+        var prepared = await PrepareAsync(jobs, command, limit);
+        var runs = prepared.Runs with { OmittedKeys = KeyNames.Of(prepared.Selection.OmittedKeys) };
+        var result = new DispatchResult(prepared.HasEffect) { Runs = runs };
+        if (!prepared.HasEffect && !command.IsIdempotent)
+            return result;
+        if (command.IsPreview || runs.Count > command.MaxRuns)
+            return result with { IsUnconfirmed = true };
+
+        var request = await prepared.StoreAsync();
+        var summary = new CommandSummary(command.Verb, jobs.Now, prepared.HasEffect, runs) { By = command.User };
+        return result with { Request = request, Summary = summary };
+    }
+
+    private static Task<PreparedCommand> PrepareAsync(
+        JobOperator jobs, OperatorCommand command, CancellationToken limit)
+    {
+        var (job, time) = (command.Job, command.ScheduledTime);
+        return command.Verb switch
         {
-            case OperatorCommand.Run:
-                var (request, selection) = await jobs.RunAsync(command.Job, time: null, limit);
-                return new(HasEffect: true) { Request = request, Selection = selection };
-            case OperatorCommand.RunPartition:
-                await jobs.RunPartitionAsync(command.Job, command.Key!, limit);
-                return new(HasEffect: true);
-            case OperatorCommand.Cancel:
-                return new(await jobs.CancelAsync(command.Job, command.User, limit));
-            case OperatorCommand.Retry:
-                return new(await jobs.RetryAsync(command.Job, command.ScheduledTime, limit));
-            case OperatorCommand.RunOccurrence:
-                var backfilled = await jobs.BackfillAsync(command.Job, command.ScheduledTime, command.Key, limit);
-                return new(HasEffect: true) { Selection = backfilled };
-            case OperatorCommand.RetryRange:
-                var retried = await jobs.RetryRangeAsync(command.Job, command.Filter, limit);
-                return new(HasEffect: retried > 0) { Count = retried };
-            case OperatorCommand.DismissRange:
-                var dismissed = await jobs.DismissRangeAsync(command.Job, command.Filter, limit);
-                return new(HasEffect: dismissed > 0) { Count = dismissed };
-            case OperatorCommand.Dismiss:
-                return new(await jobs.DismissAsync(command.Job, command.ScheduledTime, command.Key, limit));
-            default:
-                var pauses = command.Verb == OperatorCommand.Pause;
-                var wasPaused = await jobs.SetPausedAsync(command.Job, pauses, command.User, limit);
-                return new(HasEffect: wasPaused != pauses);
-        }
+            OperatorCommand.Run => jobs.PrepareRunAsync(job, time: null, limit),
+            OperatorCommand.RunPartition => jobs.PreparePartitionRunAsync(job, command.Key!, limit),
+            OperatorCommand.Cancel => jobs.PrepareCancelAsync(job, command.User, limit),
+            OperatorCommand.Retry => jobs.PrepareRetryAsync(job, time, limit),
+            OperatorCommand.RunOccurrence => jobs.PrepareBackfillAsync(job, time, command.Key, limit),
+            OperatorCommand.Dismiss => jobs.PrepareDismissalAsync(job, time, command.Key, limit),
+            OperatorCommand.RetryRange => jobs.PrepareRangeRetryAsync(job, command.Filter, limit),
+            OperatorCommand.DismissRange => jobs.PrepareRangeDismissalAsync(job, command.Filter, limit),
+            _ => jobs.PreparePauseAsync(job, command.Verb == OperatorCommand.Pause, command.User, limit),
+        };
     }
 
     /// <summary>

@@ -10,8 +10,7 @@ internal sealed partial class JobOperator
     /// <summary>Every node reads the keys of the waiting commands with each poll.</summary>
     private const int MaxQueuedKeys = PartitionElections.MaxPartitions * 3;
 
-    /// <inheritdoc cref="ILeaderElection.RunOccurrenceAsync"/>
-    public async Task<RunSelection> BackfillAsync(
+    public async Task<PreparedCommand> PrepareBackfillAsync(
         string job, DateTimeOffset scheduledTime, string? key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -44,17 +43,17 @@ internal sealed partial class JobOperator
         var served = earlier.BackfillsOf(job).Requests
             .ExceptBy(observed.Concat(unplanned).SelectMany(each => each.WaitingBackfills).Select(IdOf), IdOf);
         var scope = isPartitioned ? DescribeKeys(selected) : null;
-        await EnqueueAsync(
+        var command = PreparedCommand.Of(() => EnqueueAsync(
             new("run", commands => commands.BackfillsOf(job), queue => JobCommands.ToBackfillsEntry(job, queue)),
             job,
             new RunRequest(0, scope) { At = scheduledTime.ToUniversalTime() },
             [.. served],
-            cancellationToken);
-        return selection;
+            cancellationToken));
+        var runs = AffectedRuns.Of(isPartitioned ? [.. selected] : [null], scheduledTime);
+        return command with { Runs = runs, Selection = selection };
     }
 
-    /// <inheritdoc cref="ILeaderElection.DismissOccurrenceAsync"/>
-    public async Task<bool> DismissAsync(
+    public async Task<PreparedCommand> PrepareDismissalAsync(
         string job, DateTimeOffset scheduledTime, string? key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
@@ -62,18 +61,17 @@ internal sealed partial class JobOperator
         var earlier = await Store.ReadAsync(cancellationToken);
         var observed = await Jobs.ObserveWithRemovedAsync(state, isPartitioned, earlier, cancellationToken);
         ThrowIfUnknownKey(job, key, observed.Select(each => each.Commands.Key));
-        var listing = observed.FindAll(each => (key is null || each.Commands.Key == key) && each.Lists(scheduledTime));
-        if (listing.Count == 0)
-            return false;
-
+        var listing = observed.FindAll(each =>
+            (key is null || each.Commands.Key == key) && each.FindUnfinished(scheduledTime) is not null);
         if (listing.Exists(each => each.IsAttempting(scheduledTime)))
             throw new InvalidOperationException(
                 Invariant($"The job '{job}' is still attempting the occurrence of {scheduledTime:u}. ") +
                 "Cancel the run first, or wait until it has ended.");
 
         var request = new RunRequest(0, Keys: null) { At = scheduledTime.ToUniversalTime() };
-        await EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken);
-        return true;
+        return PreparedCommand.Of(
+            AffectedRuns.Of(listing.ConvertAll(each => (each.Commands.Key, each.FindUnfinished(scheduledTime)!))),
+            () => EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken));
     }
 
     private static long IdOf(RunRequest request) => request.Id;

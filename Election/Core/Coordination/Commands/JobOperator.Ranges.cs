@@ -32,33 +32,42 @@ internal sealed partial class JobOperator
             .SelectMany(each => each.ListUnfinished(from, through, now));
     }
 
-    /// <inheritdoc cref="ILeaderElection.RetryUnfinishedRunsAsync"/>
-    public async Task<long> RetryRangeAsync(string job, RunFilter filter, CancellationToken cancellationToken)
+    public async Task<PreparedCommand> PrepareRangeRetryAsync(
+        string job, RunFilter filter, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        var (observed, state, earlier) = await ObserveRangeAsync(job, filter, cancellationToken);
+        var (all, state, earlier) = await ObserveRangeAsync(job, filter, cancellationToken);
         ThrowIfDisabled(state);
-        observed.RemoveAll(each => each.IsRemoved);
         var (from, through) = GetTimes(filter);
-        var count = observed.Where(each => each.Matches(filter)).Sum(each => each.CountRetryable(from, through));
-        if (count > 0)
-            await EnqueueRetryAsync(job, ToRequest(filter, from, through), observed, earlier, cancellationToken);
-
-        return count;
+        var observed = all.FindAll(each => !each.IsRemoved);
+        var matching = all.FindAll(each => each.Matches(filter));
+        var runs = FindRuns(matching, from, through, each => each.IsRemoved ? [] : each.ListRetryable(from, through));
+        return PreparedCommand.Of(
+            runs, () => EnqueueRetryAsync(job, ToRequest(filter, from, through), observed, earlier, cancellationToken));
     }
 
-    /// <inheritdoc cref="ILeaderElection.DismissUnfinishedRunsAsync"/>
-    public async Task<long> DismissRangeAsync(string job, RunFilter filter, CancellationToken cancellationToken)
+    public async Task<PreparedCommand> PrepareRangeDismissalAsync(
+        string job, RunFilter filter, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (observed, _, earlier) = await ObserveRangeAsync(job, filter, cancellationToken);
         var (from, through) = GetTimes(filter);
-        var listing = observed.FindAll(each => each.Matches(filter) && each.CountDismissible(from, through) > 0);
+        var matching = observed.FindAll(each => each.Matches(filter));
+        var listing = matching.FindAll(each => each.ListDismissible(from, through).Any());
         var request = ToRequest(filter, from, through);
-        if (listing.Count > 0)
-            await EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken);
+        return PreparedCommand.Of(
+            FindRuns(matching, from, through, each => each.ListDismissible(from, through)),
+            () => EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken));
+    }
 
-        return listing.Sum(each => each.CountDismissible(from, through));
+    private static AffectedRuns FindRuns(
+        List<ObservedJob> jobs,
+        DateTimeOffset from,
+        DateTimeOffset through,
+        Func<ObservedJob, IEnumerable<OccurrenceRange>> listAffected)
+    {
+        var runs = AffectedRuns.Of([.. jobs.SelectMany(listAffected, (job, range) => (job.Commands.Key, range))]);
+        return runs with { Spared = jobs.Sum(job => job.CountUnfinished(from, through)) - runs.Count };
     }
 
     private static RunRequest ToRequest(RunFilter filter, DateTimeOffset from, DateTimeOffset through) =>

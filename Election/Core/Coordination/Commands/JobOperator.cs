@@ -13,15 +13,16 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
 
     public JobDirectory Jobs { get; } = new(context, controller);
 
-    private Workload Workload => controller.Workload;
+    public DateTimeOffset Now => (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
 
-    private DateTimeOffset Now => (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
+    private Workload Workload => controller.Workload;
 
     private bool HasLeaderJobNamedLikeMigrations =>
         Workload.Migrator is null && Workload.Find(MigrationJob.JobName) is not null;
 
-    /// <summary>Returns whether the job was paused before. The user's name, if any, is stored with a pause.</summary>
-    public async Task<bool> SetPausedAsync(string job, bool isPaused, string? user, CancellationToken cancellationToken)
+    /// <summary>The user's name, if any, is stored with a pause.</summary>
+    public async Task<PreparedCommand> PreparePauseAsync(
+        string job, bool isPaused, string? user, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (state, _) = await Jobs.FindAsync(job, cancellationToken);
@@ -29,36 +30,37 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
             throw new InvalidOperationException(
                 $"The migrations of election '{context.Election}' cannot be paused or resumed. " +
                 $"To keep a node from migrating, set {nameof(ElectionOptions.Standby)}.");
-        await WriteAsync(
-            isPaused ? "pause" : "resume",
-            job,
-            (_, commands) =>
-            {
-                var stored = commands.PauseOf(job);
-                var now = Now;
-                var order = Math.Max(now.UtcTicks, Math.Max(stored?.Order ?? 0, HighestOf(job).Pause) + 1);
-                // Resuming a job that is not paused must not skip a run that is due. The command is still written,
-                // because the leader may remember a pause that the store has lost.
-                var isPauseLost = state.IsPaused && stored is not { IsPaused: true };
-                var known = stored ?? new PauseCommand(IsPaused: false, At: default);
-                var last = isPauseLost ? null : known;
-                return [JobCommands.ToEntry(job, PauseCommand.After(last, isPaused, now, order, user))];
-            },
-            cancellationToken);
-        return state.IsPaused;
+        var command = PreparedCommand.Of(
+            () => WriteAsync(isPaused ? "pause" : "resume", job, Create, cancellationToken));
+        return command with { HasEffect = state.IsPaused != isPaused };
+
+        List<(string Key, string Value)> Create(Term term, JobCommands commands)
+        {
+            var stored = commands.PauseOf(job);
+            var now = Now;
+            var order = Math.Max(now.UtcTicks, Math.Max(stored?.Order ?? 0, HighestOf(job).Pause) + 1);
+            // Resuming a job that is not paused must not skip a run that is due. The command is still written,
+            // because the leader may remember a pause that the store has lost.
+            var isPauseLost = state.IsPaused && stored is not { IsPaused: true };
+            var known = stored ?? new PauseCommand(IsPaused: false, At: default);
+            var last = isPauseLost ? null : known;
+            return [JobCommands.ToEntry(job, PauseCommand.After(last, isPaused, now, order, user))];
+        }
     }
 
     /// <summary>Requests a run for the given <see cref="JobContext.ScheduledTime"/>, or else for now.</summary>
-    /// <returns>The stored request, which is null for the migrations, and the keys that it omits.</returns>
-    public async Task<(RunRequest? Request, RunSelection Selection)> RunAsync(
+    public async Task<PreparedCommand> PrepareRunAsync(
         string job, DateTimeOffset? time, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         // The store is not read first, because the migrations may have to create its database.
         if (job == MigrationJob.JobName && controller.Prepare().Migrator is { MayMigrate: true } migrator)
         {
-            migrator.RunAgain();
-            return (null, RunSelection.All);
+            return PreparedCommand.Of(new(Count: 1), () =>
+            {
+                migrator.RunAgain();
+                return Task.CompletedTask;
+            });
         }
 
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
@@ -78,32 +80,35 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
                 $"The service '{job}' of election '{context.Election}' is already running. " +
                 "To restart it, pause and resume it.");
 
-        var (scope, selection) = isPartitioned
+        var (scope, runs, selection) = isPartitioned
             ? await SelectPartitionsAsync(job, isService, cancellationToken)
-            : (new(0, Keys: null), RunSelection.All);
+            : new(new(0, Keys: null), AffectedRuns.Of([null], FindRepeatedOccurrence(state)), RunSelection.All);
         // The request keeps its ID if its writes are repeated, because the first of them may have been served.
         RunRequest? request = null;
-        await WriteAsync(
-            "run",
-            job,
-            (term, commands) =>
-            {
-                var stored = commands.RunRequestOf(job)?.Id ?? 0;
-                if (request is null || request.Id != stored)
-                {
-                    var earlierRun = scope.At ?? time;
-                    request = scope with
-                    {
-                        Id = NextId(job, term, stored),
-                        At = earlierRun ?? Now,
-                        MadeAt = earlierRun is null ? null : Now,
-                    };
-                }
+        return new(StoreAsync) { Runs = runs, Selection = selection };
 
-                return [JobCommands.ToEntry(job, request)];
-            },
-            cancellationToken);
-        return (request, selection);
+        async Task<RunRequest?> StoreAsync()
+        {
+            await WriteAsync("run", job, Create, cancellationToken);
+            return request;
+        }
+
+        List<(string Key, string Value)> Create(Term term, JobCommands commands)
+        {
+            var stored = commands.RunRequestOf(job)?.Id ?? 0;
+            if (request is null || request.Id != stored)
+            {
+                var earlierRun = scope.At ?? time;
+                request = scope with
+                {
+                    Id = NextId(job, term, stored),
+                    At = earlierRun ?? Now,
+                    MadeAt = earlierRun is null ? null : Now,
+                };
+            }
+
+            return [JobCommands.ToEntry(job, request)];
+        }
     }
 
     /// <summary>Requests a run of a leader job, and returns the ID of the stored request.</summary>
@@ -132,9 +137,8 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         }
     }
 
-    /// <inheritdoc cref="ILeaderElection.RunPartitionAsync"/>
-    /// <returns>The ID of the stored request.</returns>
-    public async Task<long> RunPartitionAsync(string job, string key, CancellationToken cancellationToken)
+    public async Task<PreparedCommand> PreparePartitionRunAsync(
+        string job, string key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(key);
@@ -149,8 +153,13 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         var earlier = (await Store.ReadAsync(cancellationToken)).KeyRequestsOf(job);
         var served = await Jobs.FindServedAsync(job, earlier, keys, cancellationToken);
         RunRequest? request = null;
-        await WriteAsync("run one partition of", job, Add, cancellationToken);
-        return request!.Id;
+        return new(StoreAsync) { Runs = AffectedRuns.Of([key], occurrence: null) };
+
+        async Task<RunRequest?> StoreAsync()
+        {
+            await WriteAsync("run one partition of", job, Add, cancellationToken);
+            return request;
+        }
 
         List<(string Key, string Value)> Add(Term term, JobCommands commands)
         {
@@ -168,8 +177,8 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         }
     }
 
-    /// <summary>Returns false if there is nothing to cancel. The user's name, if any, is for the log.</summary>
-    public async Task<bool> CancelAsync(string job, string? user, CancellationToken cancellationToken)
+    /// <summary>The user's name, if any, is for the log.</summary>
+    public async Task<PreparedCommand> PrepareCancelAsync(string job, string? user, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
@@ -182,10 +191,9 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         var observed = await Jobs.ObserveAsync(state, isPartitioned, stored, cancellationToken);
         var now = Now;
         var runs = RunRequest.Describe(ObservedJob.FindCancelable(observed, now));
-        if (runs.Length > 0)
-            await WriteAsync("cancel", job, Create, cancellationToken);
-
-        return runs.Length > 0;
+        return runs.Length == 0
+            ? PreparedCommand.Nothing
+            : PreparedCommand.Of(() => WriteAsync("cancel", job, Create, cancellationToken));
 
         List<(string Key, string Value)> Create(Term term, JobCommands commands)
         {
@@ -195,8 +203,8 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         }
     }
 
-    /// <inheritdoc cref="ILeaderElection.RetryJobAsync"/>
-    public async Task<bool> RetryAsync(string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken)
+    public async Task<PreparedCommand> PrepareRetryAsync(
+        string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
@@ -207,16 +215,35 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
                 nameof(scheduledTime));
 
         var earlier = await Store.ReadAsync(cancellationToken);
-        var observed = await Jobs.ObserveAsync(state, isPartitioned, earlier, cancellationToken);
+        var all = await Jobs.ObserveWithRemovedAsync(state, isPartitioned, earlier, cancellationToken);
+        var observed = all.FindAll(each => !each.IsRemoved);
         var schedule = FindCronSchedule(job, observed);
         ThrowIfDisabled(state);
-        if (!observed.Exists(each => each.CanRetry(schedule, scheduledTime, now)))
-            return false;
-
+        var byRetry = all.ToLookup(each => !each.IsRemoved && each.CanRetry(schedule, scheduledTime, now));
+        var runs = AffectedRuns.Of([.. byRetry[true].Select(each => each.Commands.Key)], scheduledTime) with
+        {
+            Spared = byRetry[false].Sum(each => each.FindUnfinished(scheduledTime)?.Count ?? 0),
+        };
         var retry = new RunRequest(0, Keys: null) { At = scheduledTime };
-        await EnqueueRetryAsync(job, retry, observed, earlier, cancellationToken);
-        return true;
+        return PreparedCommand.Of(runs, () => EnqueueRetryAsync(job, retry, observed, earlier, cancellationToken));
     }
+
+    /// <summary>Stores what a command has done. It is only for display, so a failure is no error.</summary>
+    public async Task TryRecordAsync(string job, CommandSummary summary)
+    {
+        try
+        {
+            await Store.WriteAsync((_, _) => [JobCommands.ToEntry(job, summary)], CancellationToken.None);
+        }
+        catch (Exception)
+        {
+            // The page keeps showing the previous command, with its time.
+        }
+    }
+
+    /// <summary>Returns the occurrence that a request would run. One during an attempt runs after that.</summary>
+    private DateTimeOffset? FindRepeatedOccurrence(JobState state) =>
+        ObservedJob.Of(state, default) is { IsRunning: false } job ? job.FindUnfinishedOccurrence(Now) : null;
 
     private bool IsServiceRunning(JobState stored)
     {
@@ -238,11 +265,11 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
     /// Returns a request without an ID for the partitions that are to run. If some have not finished the latest
     /// occurrence, the others are left out, because they would repeat its work under another time.
     /// </summary>
-    private async Task<(RunRequest Scope, RunSelection Selection)> SelectPartitionsAsync(
+    private async Task<SelectedRuns> SelectPartitionsAsync(
         string job, bool isService, CancellationToken cancellationToken)
     {
         if (isService)
-            return (new(0, RunRequest.AllKeys), RunSelection.All);
+            return new(new(0, RunRequest.AllKeys), AffectedRuns.None, RunSelection.All);
 
         var now = Now;
         var listed = await Jobs.ListKeysAsync(job, cancellationToken);
@@ -263,10 +290,14 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
             .Where(each => each.Time is not null)
             .ToList();
         if (unfinished.Count == 0)
-            return (new(0, own is { Count: > 0 } ? RunRequest.AllKeys : RunRequest.Describe(keys)), selection);
+        {
+            var extra = new RunRequest(0, own is { Count: > 0 } ? RunRequest.AllKeys : RunRequest.Describe(keys));
+            return new(extra, AffectedRuns.Of([.. keys], occurrence: null), selection);
+        }
 
+        var runs = AffectedRuns.Of([.. unfinished.Select(each => each.Key)], unfinished.Max(each => each.Time));
         var repair = new RunRequest(0, RunRequest.Describe(unfinished.Select(each => each.Key))) { IsRepair = true };
-        return (repair with { At = unfinished.Max(each => each.Time) }, selection);
+        return new(repair with { At = runs.Last }, runs with { First = unfinished.Min(each => each.Time) }, selection);
     }
 
     /// <summary>Returns the job's cron schedule, or null if only the store knows of one.</summary>
@@ -338,4 +369,7 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
                 .CompletesWithinAsync(RequestTimeout.Max, context.Clock, cancellationToken);
         Workload.Partitions?.Find(job)?.Refresh();
     }
+
+    /// <summary>A run request that has no ID yet, with what it runs and omits.</summary>
+    private sealed record SelectedRuns(RunRequest Scope, AffectedRuns Runs, RunSelection Selection);
 }

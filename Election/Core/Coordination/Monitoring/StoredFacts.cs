@@ -36,6 +36,22 @@ internal static class StoredFacts
         };
     }
 
+    /// <summary>Returns the deadlines of the partitions that have no owner to report them as overdue.</summary>
+    public static WorkFacts OfUnowned(PartitionMap map, PartitionScan scan, DateTimeOffset now)
+    {
+        var leases =
+            from partition in map.Partitions
+            where partition.Owner is null
+            let deadline = scan.Partitions.GetValueOrDefault(partition.Key)?.Deadline?.NotBefore(map.ResumedAt)
+            where deadline is not null
+            select new LeaseFacts { Key = partition.Key, Expectation = new(deadline, now, Term: null) };
+        return new(map.Service, WorkKind.ScheduledJob, [.. leases])
+        {
+            IsSuspended = map.IsPaused || map.IsDisabled,
+            Placement = new(),
+        };
+    }
+
     private static WorkKind KindOf(JobState state)
     {
         if (state.Job == MigrationJob.JobName)

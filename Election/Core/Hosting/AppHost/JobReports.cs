@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
 using AspireElection.Partitions;
@@ -8,19 +9,21 @@ namespace AspireElection.Hosting;
 
 /// <summary>The rows of an election's work.</summary>
 /// <param name="Jobs">One report for each row.</param>
-/// <param name="Foreign">The standings of the work that the replica's build lacks, from the stored facts.</param>
-internal sealed record JobRows(List<JobReport> Jobs, List<JobStanding> Foreign);
+/// <param name="Stored">The standings that the replica lacks, because they follow from the stored facts.</param>
+internal sealed record JobRows(List<JobReport> Jobs, List<JobStanding> Stored);
 
 /// <summary>Reads the work of an election, and describes it for the rows of the Aspire dashboard.</summary>
-internal static class JobReports
+internal sealed class JobReports(Candidate node)
 {
     private const int MaxTextLength = 1024;
+
+    private readonly ConcurrentDictionary<string, PartitionScanner> _scanners = [];
+    private readonly ConcurrentDictionary<string, PartitionReader> _readers = [];
 
     public static string? Line(string? text) => UntrustedText.Line(text?.ReplaceLineEndings(" "), MaxTextLength);
 
     /// <summary>Only an observer lists work that its build lacks, which may otherwise have been removed.</summary>
-    public static async Task<JobRows> ReadAsync(
-        Candidate node, Workload work, CancellationToken cancellationToken)
+    public async Task<JobRows> ReadAsync(Workload work, CancellationToken cancellationToken)
     {
         var isObserver = node.Context.Node.IsObserver;
         var stored = await JobStateReader.ReadAsync(node.Store, node.Election, work.InitialStates, cancellationToken);
@@ -28,25 +31,60 @@ internal static class JobReports
             .Where(job => work.Find(job.Job) is not null || (isObserver && job.Status != LeaderJobStatus.Removed))
             .ToList();
         var now = (work.Context?.Clock ?? node.Context.Clock).GetUtcNow();
-        var foreign = jobs.Where(job => work.Find(job.Job) is null)
+        var standings = jobs.Where(job => work.Find(job.Job) is null)
             .Select(job => WorkHealth.Assess(StoredFacts.Of(job, node.Leader, now)))
             .ToList();
-        var reports = jobs.ConvertAll(Describe);
-        foreach (var definition in work.Partitions?.Definitions ?? [])
+        var reports = jobs.ConvertAll(job => Describe(job.WithOwedAt(now)));
+
+        var own = work.Partitions?.Definitions.ToDictionary(each => each.Name, each => each.Work) ?? [];
+        var foreign = isObserver ? stored.Commands.Partitioned.Except(jobs.Select(job => job.Job)) : [];
+        foreach (var name in own.Keys.Union(foreign).Take(WorkReport.MaxRows))
         {
-            var map = await node.GetPartitionsAsync(definition.Name, cancellationToken);
-            var shown = map.Partitions.MaxBy(partition => partition.Status == PartitionStatus.Failed);
-            var state = shown is null ? null : await map.GetJobStateAsync(shown, cancellationToken);
-            var error = state?.View.Outcomes.Error;
-            reports.Add(Describe(definition.Work, map, stored.Commands) with
-            {
-                LastRun = state?.LastRun,
-                NextRun = definition.Work.IsService ? null : state?.NextRun,
-                Error = shown?.Status == PartitionStatus.Failed ? Line($"'{shown.Key}':  {error}") : null,
-            });
+            var definition = own.GetValueOrDefault(name);
+            var map = definition is null
+                ? await ReadForeignMapAsync(name, stored.Commands, cancellationToken)
+                : await node.GetPartitionsAsync(name, cancellationToken);
+            if (map is null)
+                continue;
+
+            var (report, scan) = await ReadPartitionsAsync(map, definition, stored.Commands, cancellationToken);
+            reports.Add(report);
+            standings.Add(WorkHealth.Assess(StoredFacts.OfUnowned(map, scan, now)));
         }
 
-        return new([.. reports.Take(WorkReport.MaxRows)], foreign);
+        return new([.. reports.Take(WorkReport.MaxRows)], standings);
+    }
+
+    /// <summary>Returns null if the workers' build no longer has the work. That is unknown while none runs.</summary>
+    private async Task<PartitionMap?> ReadForeignMapAsync(
+        string name, JobCommands commands, CancellationToken cancellationToken)
+    {
+        var reader = _readers.GetOrAdd(name, _ => new(node.Store, node.Election, name, node.Context.Clock));
+        var map = await reader.ReadAsync(commands, cancellationToken);
+        var hasWorkers = node.Leader is not null || node.Snapshot().Members.Any(each => each.Role != Role.Observer);
+        return map.Nodes.Count == 0 && hasWorkers ? null : map;
+    }
+
+    private async Task<(JobReport Report, PartitionScan Scan)> ReadPartitionsAsync(
+        PartitionMap map, WorkDefinition? own, JobCommands commands, CancellationToken cancellationToken)
+    {
+        var isService = own?.IsService ?? commands.IsPartitionedService(map.Service) == true;
+        var shown = map.Partitions.MaxBy(each => (each.Status == PartitionStatus.Failed, each.Owner is not null));
+        var state = shown is null ? null : await map.GetJobStateAsync(shown, cancellationToken);
+        var scanner = _scanners.GetOrAdd(map.Service, _ => new(node.Context.Clock));
+        var scan = isService || map.Records is null
+            ? PartitionScan.None
+            : await scanner.ReadNextAsync(map, state, cancellationToken);
+
+        var error = state?.View.Outcomes.Error;
+        var report = Describe(map, isService, scan, commands) with
+        {
+            Schedule = isService ? "while owned" : own?.ScheduleText ?? state?.Schedule ?? "",
+            LastRun = state?.LastRun,
+            NextRun = isService ? null : state?.NextRun,
+            Error = shown?.Status == PartitionStatus.Failed ? Line($"'{shown.Key}':  {error}") : null,
+        };
+        return (report, scan);
     }
 
     private static JobReport Describe(JobState job)
@@ -61,33 +99,45 @@ internal static class JobReports
             LastRun = job.LastRun,
             NextRun = job.NextRun,
             Error = Line(job.LastError),
-            Detail = job switch
-            {
-                { Status: LeaderJobStatus.Skipped or LeaderJobStatus.Removed } => job.State.Split(": ", 2)[^1],
-                { View.ReturnedAt: { } returnedAt } => Invariant($"ExecuteAsync returned at {returnedAt:u}"),
-                { Status: LeaderJobStatus.Running } => null,
-                { LastRuns: [.., { Outcome: PastRun.Canceled or PastRun.Missed } last] } => $"last run {last.Outcome}",
-                _ => null,
-            },
+            Detail = AppendCounts(ExplainStatus(job), job.UnfinishedCount, job.OwedCount),
         };
     }
 
-    private static JobReport Describe(WorkDefinition work, PartitionMap map, JobCommands stored)
+    private static string? ExplainStatus(JobState job) => job switch
+    {
+        { Status: LeaderJobStatus.Skipped or LeaderJobStatus.Removed } => job.State.Split(": ", 2)[^1],
+        { View.ReturnedAt: { } returnedAt } => Invariant($"ExecuteAsync returned at {returnedAt:u}"),
+        { Status: LeaderJobStatus.Running } => null,
+        { LastRuns: [.., { Outcome: PastRun.Canceled or PastRun.Missed } last] } => $"last run {last.Outcome}",
+        _ => null,
+    };
+
+    private static string? AppendCounts(string? detail, long unfinished, long owed)
+    {
+        string?[] parts = [detail, Count(unfinished, "unfinished"), Count(owed, "owed")];
+        return string.Join(", ", parts.OfType<string>()) is { Length: > 0 } text ? text : null;
+
+        static string? Count(long runs, string kind) =>
+            runs == 0 ? null : Invariant($"{runs} {kind} {(runs == 1 ? "run" : "runs")}");
+    }
+
+    private static JobReport Describe(PartitionMap map, bool isService, PartitionScan scan, JobCommands stored)
     {
         var (running, failed) = (Count(PartitionStatus.Running), Count(PartitionStatus.Failed));
-        var isPaused = stored.PauseOf(work.Name)?.IsPaused == true;
-        var isDisabled = stored.DisablingOf(work.Name) is { IsPaused: true };
+        var isPaused = stored.PauseOf(map.Service)?.IsPaused == true;
+        var isDisabled = stored.DisablingOf(map.Service) is { IsPaused: true };
         var status = OverallStatus();
-        var commands = CommandsFor(status, work.IsService, isPaused, map.MayHaveActiveRun);
+        var commands = CommandsFor(status, isService, isPaused, map.MayHaveActiveRun);
         var owners = map.Partitions.Select(p => p.Owner?.NodeId).OfType<string>().Distinct().Order().ToList();
-        return new(work.Name, $"{status}", work.IsService ? "while owned" : work.ScheduleText, commands)
+        // The number of a job's running partitions changes with every run.
+        var counts = Invariant($"{map.Partitions.Count} partitions") +
+            (isService ? Invariant($", {running} running") : "") +
+            (failed > 0 ? Invariant($", {failed} failed") : "");
+        return new(map.Service, $"{status}", Schedule: "", commands)
         {
-            IsService = work.IsService,
+            IsService = isService,
             Node = owners.Count == 0 ? null : Line(string.Join(", ", owners)),
-            // The number of a job's running partitions changes with every run.
-            Detail = work.IsService
-                ? Invariant($"{map.Partitions.Count} partitions, {running} running, {failed} failed")
-                : Invariant($"{map.Partitions.Count} partitions, {failed} failed"),
+            Detail = AppendCounts(counts, scan.Unfinished, scan.Owed),
         };
 
         int Count(PartitionStatus wanted) => map.Partitions.Count(partition => partition.Status == wanted);

@@ -12,6 +12,7 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
     private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
 
+    private readonly JobReports _reports = new(node);
     private Task _reading = Task.CompletedTask;
     private long _readAt = long.MinValue;
     private bool _hasMigrated;
@@ -52,10 +53,11 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
         var rows = _rows;
         var own = controller.Workload.Monitor?.GetStandings() ?? [];
         var problems =
-            from job in own.UnionBy(rows?.Foreign ?? [], standing => standing.Job)
-            let text = string.Join(' ', job.Problems.Where(p => withRows || !p.IsInStore).Select(p => p.SteadyText))
-            where text.Length > 0
-            select (job.Job, JobReports.Line(text)!);
+            from standing in own.Concat(rows?.Stored ?? [])
+            from problem in standing.Problems
+            where withRows || !problem.IsInStore
+            group problem.SteadyText by standing.Job into texts
+            select (texts.Key, JobReports.Line(string.Join(' ', texts))!);
         return new(problems.Take(WorkReport.MaxRows).ToDictionary(), ended)
         {
             Jobs = rows?.Jobs,
@@ -82,7 +84,7 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
         try
         {
             var standings = controller.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask;
-            _rows = await JobReports.ReadAsync(node, controller.Workload, limit.Token).AbandonOn(limit.Token);
+            _rows = await _reports.ReadAsync(controller.Workload, limit.Token).AbandonOn(limit.Token);
             _error = null;
             await standings;
         }

@@ -14,11 +14,13 @@ internal static class MapBuilder
         Commands commands)
     {
         PartitionState[] partitions = plan is null ? [] : [.. plan.OrderedSlots.Select(Describe)];
+        PauseCommand?[] changes = [commands.Pause, commands.Disabling];
         return new PartitionMap(records.Service, partitions, plan is not { Count: 0 })
         {
             IsPaused = commands.IsPaused,
             Pause = commands.IsPaused ? commands.Pause : null,
             IsDisabled = commands.Disabling is { IsPaused: true },
+            ResumedAt = changes.Max(change => change is { IsPaused: false } ? change.At : (DateTimeOffset?)null),
             Moves = plan?.Moves ?? [],
             Nodes = members,
             Records = records,

@@ -57,6 +57,9 @@ public sealed class PartitionMap
 
     internal bool IsDisabled { get; init; }
 
+    /// <inheritdoc cref="JobView.ResumedAt"/>
+    internal DateTimeOffset? ResumedAt { get; init; }
+
     internal bool HasKeyError { get; init; }
 
     /// <summary>Whether a partition runs, or has failed and may wait for a retry.</summary>

@@ -55,6 +55,9 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static (string Key, string Value) ToEntry(string job, CancelCommand command) =>
         ($"cancel/{job}", JsonSerializer.Serialize(command, JobControlJson.Default.CancelCommand));
 
+    public static (string Key, string Value) ToEntry(string job, CommandSummary summary) =>
+        ($"last/{job}", JsonSerializer.Serialize(summary, JobControlJson.Default.CommandSummary));
+
     public static (string Key, string Value) ToKeyRequestsEntry(string job, RequestQueue requests) =>
         ($"key-requests/{job}", JsonSerializer.Serialize(requests, JobControlJson.Default.RequestQueue));
 
@@ -107,6 +110,13 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public CancelCommand? CancelOf(string job) =>
         Read($"cancel/{job}", json => json.CancelCommand) is { Id: < MaxOrder, Runs: not null } command
             ? command with { By = UntrustedText.Line(command.By) }
+            : null;
+
+    /// <summary>Returns the last command that an operator has given for a job, or null.</summary>
+    public CommandSummary? LastOf(string job) =>
+        Read($"last/{job}", json => json.CommandSummary) is { Verb: not null, Runs: not null } summary &&
+        JobState.NullIfImplausible(summary.At) is not null
+            ? summary
             : null;
 
     public RequestQueue KeyRequestsOf(string job) => ReadQueue($"key-requests/{job}");

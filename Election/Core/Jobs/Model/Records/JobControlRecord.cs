@@ -132,4 +132,5 @@ internal sealed record JobControlRecord
 [JsonSerializable(typeof(JobControlRecord))]
 [JsonSerializable(typeof(CancelCommand))]
 [JsonSerializable(typeof(RequestQueue))]
+[JsonSerializable(typeof(CommandSummary))]
 internal sealed partial class JobControlJson : JsonSerializerContext;

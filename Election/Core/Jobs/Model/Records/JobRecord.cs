@@ -98,6 +98,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             {
                 Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
                 Outcomes = GetOutcomes(State),
+                Owed = Backlog.IsRemoved ? [] : Backlog.Owed.Ranges,
             },
             Plan = null,
         };

@@ -11,6 +11,9 @@ internal sealed record JobView(JobRecord Record)
 
     public Outcomes Outcomes { get; init; } = Outcomes.None;
 
+    /// <summary>The occurrences that <see cref="JobState.OwedCount"/> counts.</summary>
+    public IReadOnlyList<OccurrenceRange> Owed { get; init; } = [];
+
     public bool IsDisabled { get; init; }
 
     /// <summary>The command that has paused the job, or null if it is not paused.</summary>

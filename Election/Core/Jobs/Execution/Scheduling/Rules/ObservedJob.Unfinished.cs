@@ -6,22 +6,23 @@ internal sealed partial record ObservedJob
     /// <summary>Whether the key source has removed the partition's key, so that only dismissals apply.</summary>
     public bool IsRemoved { get; init; }
 
-    /// <summary>Whether an occurrence is unfinished, or is the time with which a span is shown.</summary>
-    public bool Lists(DateTimeOffset time) =>
-        ListsAny(time, time) || Record.Backlog.Listed.Ranges.Any(range => range.IsSpan && range.Last == time);
+    /// <summary>Returns an unfinished occurrence, or the span that is shown with its time, or null.</summary>
+    public OccurrenceRange? FindUnfinished(DateTimeOffset time) =>
+        Record.Backlog.Listed.Ranges.FirstOrDefault(range => range.IsSpan && range.Last == time) ??
+        ListRetryable(time, time).FirstOrDefault();
 
     /// <summary>Whether any occurrence from one time through another is unfinished, and can be retried.</summary>
-    public bool ListsAny(DateTimeOffset from, DateTimeOffset through) => CountRetryable(from, through) > 0;
+    public bool ListsAny(DateTimeOffset from, DateTimeOffset through) => ListRetryable(from, through).Any();
 
-    public long CountRetryable(DateTimeOffset from, DateTimeOffset through)
-    {
-        var ranges = Record.Backlog.Unfinished.Between(from, through).Ranges.Where(range => !range.IsSpan);
-        return ranges.Sum(range => range.Count) + CountOpen(from, through);
-    }
+    public long CountUnfinished(DateTimeOffset from, DateTimeOffset through) =>
+        ListStored(from, through).Concat(ListOpen(from, through)).Sum(range => range.Count);
+
+    public IEnumerable<OccurrenceRange> ListRetryable(DateTimeOffset from, DateTimeOffset through) =>
+        ListStored(from, through).Where(range => !range.IsSpan).Concat(ListOpen(from, through));
 
     /// <summary>A current run that is still being attempted stays.</summary>
-    public long CountDismissible(DateTimeOffset from, DateTimeOffset through) =>
-        Record.Backlog.Unfinished.Between(from, through).Count + (IsRemoved ? CountOpen(from, through) : 0);
+    public IEnumerable<OccurrenceRange> ListDismissible(DateTimeOffset from, DateTimeOffset through) =>
+        ListStored(from, through).Concat(IsRemoved ? ListOpen(from, through) : []);
 
     /// <summary>Lists the unfinished and the owed occurrences from one time through another, oldest first.</summary>
     public IEnumerable<UnfinishedOccurrence> ListUnfinished(
@@ -61,9 +62,13 @@ internal sealed partial record ObservedJob
             };
     }
 
-    private int CountOpen(DateTimeOffset from, DateTimeOffset through)
+    private IReadOnlyList<OccurrenceRange> ListStored(DateTimeOffset from, DateTimeOffset through) =>
+        Record.Backlog.Unfinished.Between(from, through).Ranges;
+
+    private OccurrenceRange[] ListOpen(DateTimeOffset from, DateTimeOffset through)
     {
-        var open = UnfinishedReader.FindOpenOccurrence(Record)?.ScheduledTime;
-        return open >= from && open <= through ? 1 : 0;
+        var open = UnfinishedReader.FindOpenOccurrence(Record);
+        var isInRange = open?.ScheduledTime >= from && open.ScheduledTime <= through;
+        return isInRange ? [new(open!.ScheduledTime!.Value, Schedule: null, open.Outcome)] : [];
     }
 }
