@@ -50,7 +50,7 @@ public sealed class DashboardTelemetryTests
         {
             var view = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(worker, "/election")))![0];
             // A replica that waits for its migrations is already a member, but does not listen yet.
-            var addresses = view.Members.Select(member => member.Address).OfType<string>().ToList();
+            var addresses = view.Workers.Select(member => member.Address).OfType<string>().ToList();
             foreach (var address in addresses)
                 await http.GetStringAsync(new Uri(new Uri(address), "/"));
 

@@ -169,7 +169,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     {
         var one = await ViewAsync(workerAddress);
         var views = new List<ElectionView>();
-        foreach (var member in one.Members.Where(m => m.Address is not null && !killed.Contains(m.InstanceId)))
+        foreach (var member in one.Workers.Where(m => m.Address is not null && !killed.Contains(m.InstanceId)))
         {
             try
             {

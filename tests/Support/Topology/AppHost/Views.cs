@@ -17,6 +17,10 @@ internal sealed record ElectionView(
     /// <summary>The address at which <see cref="RunningTopology"/> has queried the worker.</summary>
     [JsonIgnore]
     public Uri Address { get; init; } = null!;
+
+    /// <summary>The members without the election page, which is an observer.</summary>
+    [JsonIgnore]
+    public MemberView[] Workers => [.. Members.Where(member => member.Role != "observer")];
 }
 
 internal sealed record LeaderView(string NodeId, string? Address, long Term, DateTimeOffset Since);
