@@ -4,6 +4,7 @@ using AspireElection.Jobs;
 namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests which occurrences a job bills on the day on which its schedule is edited.</summary>
+[Suite(TestSuite.Slow)]
 public sealed class ScheduleEditTests
 {
     [Theory]
