@@ -58,6 +58,8 @@ internal sealed class LocalDemo : IAsyncDisposable
     public async Task<ElectionPage> StartQuorumAsync(params string[] peers)
     {
         var ports = peers.Select((_, index) => index == 0 ? port : FreePorts.Next()).ToList();
+        // Only then may a peer keep its data in a temporary folder.
+        Variables["DOTNET_ENVIRONMENT"] = "Development";
         Variables["ELECTION_STORE"] = "quorum";
         Variables["PEERS"] = string.Join(',', peers.Zip(ports, (peer, own) => $"{peer}=http://127.0.0.1:{own}"));
         Variables["INITIAL_LEADER"] = string.Join(',', peers);
