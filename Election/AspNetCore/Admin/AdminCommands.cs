@@ -65,7 +65,7 @@ internal static class AdminCommands
         var closed = http.Features.Get<IConnectionLifetimeFeature>()?.ConnectionClosed ?? default;
         http.Response.OnCompleted(() =>
         {
-            _ = Task.Delay(MaxKillDelay, closed)
+            _ = Task.Delay(MaxKillDelay, BootClock.Instance, closed)
                 .ContinueWith(static _ => Process.GetCurrentProcess().Kill(), TaskScheduler.Default);
             return Task.CompletedTask;
         });

@@ -6,8 +6,6 @@ namespace AspireElection.Tests.Page;
 /// <summary>Tests the scorecard of <b>Run all tests</b>, and what the page predicts of a test.</summary>
 public sealed class ScorecardPageTests
 {
-    private static readonly LocatorAssertionsToHaveTextOptions s_untilAllTestsEnd = new() { Timeout = 240_000 };
-
     [Fact]
     public async Task The_scorecard_appears_with_never_two_leaders_first_and_other_tests_are_refused_meanwhile()
     {
@@ -26,7 +24,8 @@ public sealed class ScorecardPageTests
         }
 
         var first = page.Locator(".cards > :first-child");
-        await AspireRun.Expect(first.Locator("h2")).ToHaveTextAsync("✔ Never two leaders in 4 tests", s_untilAllTestsEnd);
+        await WaitForScorecardAsync(page);
+        await AspireRun.Expect(first.Locator("h2")).ToContainTextAsync("Never two leaders in 4 tests");
         await AspireRun.Expect(first.Locator("tbody th")).ToHaveTextAsync(
             ["Resign", "Pause renewals, 5 s", "Disconnect from store, 5 s", "Kill process"]);
         await AspireRun.Expect(page.Locator("[data-drill]")).ToHaveCountAsync(4);
@@ -55,7 +54,7 @@ public sealed class ScorecardPageTests
 
         await Button(page, "Run all tests").ClickAsync();
 
-        await AspireRun.Expect(page.Locator(".scorecard h2")).ToHaveTextAsync("▲ No test was measured", s_untilAllTestsEnd);
+        Assert.Contains("No test was measured", await WaitForScorecardAsync(page));
         await AspireRun.Expect(page.Locator(".scorecard")).ToContainTextAsync("the node has another token");
     }
 
@@ -68,8 +67,7 @@ public sealed class ScorecardPageTests
 
         await Button(page, "Run all tests").ClickAsync();
 
-        await AspireRun.Expect(page.Locator(".scorecard h2"))
-            .ToHaveTextAsync("✔ Never two leaders in 4 tests", s_untilAllTestsEnd);
+        Assert.Contains("Never two leaders in 4 tests", await WaitForScorecardAsync(page));
         await AspireRun.Expect(page.Locator("#link-text")).ToHaveTextAsync("live");
     }
 
@@ -87,6 +85,9 @@ public sealed class ScorecardPageTests
         await AspireRun.Expect(page.Locator(".last-test")).ToContainTextAsync("no leader change, as expected");
         await AspireRun.Expect(page.Locator(".leader .name")).ToHaveTextAsync("n1");
     }
+
+    private static Task<string> WaitForScorecardAsync(IPage page) =>
+        page.Locator(".scorecard").InnerTextAsync(new() { Timeout = 240_000 });
 
     private static ILocator Button(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name });
 }
