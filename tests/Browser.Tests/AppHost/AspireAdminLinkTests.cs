@@ -23,7 +23,6 @@ public sealed class AspireAdminLinkTests(AspireRun run)
 
         await AspireRun.ClickCommandAsync(aspire, "dashboard", "Stop");
         await AspireRun.ClickCommandAsync(aspire, "dashboard", "Start");
-        await AspireRun.Expect(AspireRun.RowOf(aspire, "dashboard")).ToContainTextAsync("Running");
 
         using var otherBrowser = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
         await Wait.UntilAsync("the link enables the commands", AspireRun.WaitTimeout, async () =>

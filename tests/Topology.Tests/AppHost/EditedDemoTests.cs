@@ -91,10 +91,10 @@ public sealed class EditedDemoTests : IDisposable
     private async Task AssertReportsCompilerErrorAsync()
     {
         demo.Write("Workers/Broken.cs", "internal sealed class Broken : Missing;");
-        using var host = demo.Start("--store", "file");
+        using var host = demo.Start("--servers", "embedded");
         await host.WaitForExitAsync(Wait.Startup);
 
-        Assert.Equal(1, host.ExitCode);
+        Assert.True(host.ExitCode == 1, host.Output);
         Assert.Single(host.Output.Split('\n'), line => line.Contains("Broken.cs(1,32): error CS0246"));
         Assert.DoesNotMatch("Exception|restarting", host.Output);
     }
