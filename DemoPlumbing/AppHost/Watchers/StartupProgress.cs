@@ -37,6 +37,8 @@ internal sealed class StartupProgress(IServiceProvider services, Links links, bo
             if (!Notifications.TryGetCurrentState(server.Name, out var current) || !IsHealthy(current))
                 Console.WriteLine($"waiting: for {server.Name} to respond");
 
+            // The reason for a long wait is in the Aspire dashboard.
+            using var timer = new Timer(_ => links.Print(), null, TimeSpan.FromSeconds(10), Timeout.InfiniteTimeSpan);
             await WaitAsync(change => change.Resource == server && IsHealthy(change));
         }
 

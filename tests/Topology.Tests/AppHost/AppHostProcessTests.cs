@@ -122,7 +122,7 @@ public sealed class AppHostProcessTests
 
     /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
     [Fact, Suite(TestSuite.Topology), AlsoTimed]
-    public async Task The_AppHost_says_what_it_waits_for_and_handles_SIGTERM_while_Redis_is_unhealthy()
+    public async Task The_AppHost_prints_its_links_and_handles_SIGTERM_while_Redis_is_unhealthy()
     {
         MachineServers.SkipUnlessSupported();
         var folder = Directory.CreateTempSubdirectory("election-deaf-").FullName;
@@ -137,11 +137,12 @@ public sealed class AppHostProcessTests
                 "--store",
                 "redis");
             await host.WaitForLineAsync("waiting: for redis to respond");
+            await host.AddressAsync("aspire");
             host.Send(Signal.Terminate);
             await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(15)));
 
             Assert.Equal(0, host.ExitCode);
-            Assert.DoesNotContain(host.Lines, l => l.StartsWith("worker: ", StringComparison.Ordinal));
+            Assert.DoesNotContain(host.Lines, l => l.StartsWith("waiting: for the workers", StringComparison.Ordinal));
             Assert.DoesNotContain("sleep 600", LinuxProcess.Describe(host.Processes), StringComparison.Ordinal);
         }
         finally
