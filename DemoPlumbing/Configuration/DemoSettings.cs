@@ -55,7 +55,7 @@ internal static class DemoSettings
     }
 
     private static void SetConnection(
-        this IConfiguration settings, string name, string key, Func<string, string> convert)
+        this ConfigurationManager settings, string name, string key, Func<string, string> convert)
     {
         try
         {
