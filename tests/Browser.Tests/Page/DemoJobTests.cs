@@ -27,7 +27,7 @@ public sealed class DemoJobTests
             () => run.ClickAsync(),
             new() { Predicate = request => request.Method == "POST" });
 
-        await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("invoices for key 'contoso'");
+        await AspireRun.Expect(page.Locator("#receipt")).ToContainTextAsync("1 run of invoices (key contoso)");
         await job.GetByRole(AriaRole.Link, new() { Name = "invoices", Exact = true }).ClickAsync();
         await AspireRun.Expect(page.Locator("#recent tbody tr", new() { HasText = "requested" }).Locator(".keys"))
             .ToHaveTextAsync("contoso");

@@ -31,7 +31,6 @@ public sealed class ScorecardPageTests
         await AspireRun.Expect(page.Locator("[data-drill]")).ToHaveCountAsync(4);
         await AspireRun.Expect(page.Locator("#said")).ToBeEmptyAsync();
         Findings.AssertNone("Accessibility violations", await Accessibility.ViolationsAsync(browser));
-        await Screenshot.TakeAsync(page, "scorecard", height: 3000);
         await page.SetViewportSizeAsync(390, 850);
         Findings.AssertNone("Overflow", await browser.EvaluateAsync<string[]>("reader.horizontalOverflow()"));
 
