@@ -5,6 +5,8 @@ namespace AspireElection.Hosting;
 /// <summary>Extension methods that let an admin inject faults into the replicas that run on one machine.</summary>
 public static class FailoverTestExtensions
 {
+    private const int MinTokenLength = 16;
+
     /// <summary>
     /// Enables the failover tests of an election, which kill a node, pause its renewals, disconnect it from the store,
     /// or make it resign. An election page with a policy then offers them for the nodes that have a loopback address
@@ -28,9 +30,11 @@ public static class FailoverTestExtensions
             return election;
 
         var name = election.Election;
-        var setting = $"Election '{name}': the token of {nameof(AddFailoverTests)}";
-        if (AdminTokenRule.Validate(setting, token, isSentInHeader: true) is { } problem)
-            election.Services.AddOptions<ElectionOptions>(name).Validate(static _ => false, problem);
+        if (FindProblem(token) is { } problem)
+        {
+            var message = $"Election '{name}': the token of {nameof(AddFailoverTests)} {problem}";
+            election.Services.AddOptions<ElectionOptions>(name).Validate(static _ => false, message);
+        }
 
         election.Services.AddKeyedSingleton(name, new AdminAuthenticator(token));
         FaultInjectingStore.AddTo(election.Services, name);
@@ -56,5 +60,16 @@ public static class FailoverTestExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         return FailoverTestEndpoints.Map(app);
+    }
+
+    /// <summary>The token must survive an HTTP header, and the result must not reveal it.</summary>
+    private static string? FindProblem(string token)
+    {
+        if (token.Length < MinTokenLength)
+            return $"has {token.Length} characters; allowed: at least {MinTokenLength}";
+        if (token.Any(c => c is < ' ' or > '~'))
+            return "contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces";
+
+        return token == token.Trim() ? null : "has leading or trailing whitespace; remove it";
     }
 }

@@ -36,6 +36,7 @@ internal static class CommandSignature
 
     /// <summary>Creates the <c>Authorization</c> header of one admin command.</summary>
     /// <inheritdoc cref="ComputeSignature" path="/param"/>
-    public static AuthenticationHeaderValue CreateHeader(string token, string nonce, string node, string pathAndQuery) =>
+    public static AuthenticationHeaderValue CreateHeader(
+        string token, string nonce, string node, string pathAndQuery) =>
         new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, pathAndQuery)}");
 }

@@ -14,7 +14,7 @@ internal sealed class PageSettings(IReadOnlyList<Candidate> candidates, string? 
     /// <summary>The election names, in display order.</summary>
     public IReadOnlyList<string> Elections { get; } = [.. candidates.Select(candidate => candidate.Election)];
 
-    /// <summary>The authorization policy that a user must satisfy to give commands, or null if there are none.</summary>
+    /// <summary>The authorization policy that a user must satisfy to give commands, or null for none.</summary>
     public string? Policy => policy;
 
     public bool HasCommands => policy is not null;
@@ -39,7 +39,7 @@ internal sealed class PageSettings(IReadOnlyList<Candidate> candidates, string? 
 
     public string StoreKindOf(string election) => CandidateOf(election).Store.Kind;
 
-    /// <summary>Returns the token of an election's failover tests, or null if the page must not call its nodes.</summary>
+    /// <summary>Returns the token of an election's failover tests, or null if the page calls no node.</summary>
     public string? TokenOf(string election) => HasCommands ? AdminAuthenticator.Find(host, election)?.Token : null;
 
     /// <summary>Returns what an admin can do to a node. Without a token, the page controls only its own node.</summary>

@@ -46,7 +46,7 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
         var tests = page.Page.GetByRole(AriaRole.Region, new() { Name = "Failover tests", Exact = true });
         await AspireRun.Expect(tests).ToBeInViewportAsync(new() { Ratio = 1 });
         await AspireRun.Expect(page.Page.Locator("h1")).ToBeInViewportAsync(new() { Ratio = 1 });
-        await AspireRun.Expect(tests).ToContainTextAsync(admin ? "Kill process" : "open the dashboard-admin: link");
+        await AspireRun.Expect(tests).ToContainTextAsync(admin ? "Kill process" : "To give commands, sign in");
         page.AssertNoBrowserErrors();
     }
 

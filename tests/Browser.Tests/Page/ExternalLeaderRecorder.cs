@@ -18,6 +18,12 @@ internal sealed class ExternalLeaderRecorder : IAsyncDisposable
     public ExternalLeaderRecorder(IEnumerable<ElectionView> workers) =>
         polling = Task.WhenAll(workers.Select(w => Task.Run(() => PollAsync(w))));
 
+    /// <summary>A gap can be measured only if its leader was observed before the fault.</summary>
+    public Task WaitForTermAsync(long term) =>
+        Wait.UntilAsync<string>($"the leader of term {term}", TimeSpan.FromSeconds(60), () => Task.FromResult((
+            observations.Any(s => s.Term == term) ? "observed" : null,
+            $"{observations.Count} responses from a leader")));
+
     /// <summary>
     /// Waits for the gap between the last observation of a leader in <paramref name="term"/> and the first observation
     /// of a leader in a later term.

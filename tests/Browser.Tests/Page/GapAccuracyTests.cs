@@ -92,6 +92,7 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
         await using var page = await run.OpenSettledAsync(admin: false);
         await using var recorder = new ExternalLeaderRecorder(views);
         await page.WaitForCurrentStateAsync("the election has a leader", s => s.Condition is "fine" or "attention");
+        await recorder.WaitForTermAsync(leader.Term);
         await injectFault(leader);
         if (duringFault is not null) await duringFault(page, leader);
         var measured = await recorder.WaitForGapAfterAsync(leader.Term);

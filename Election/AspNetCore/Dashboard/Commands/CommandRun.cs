@@ -36,7 +36,7 @@ internal sealed record CommandRun
     /// </summary>
     public bool IsTooShort => TargetsLeader && Duration < LeaseDuration * 0.55;
 
-    /// <summary>Whether the leader can outlast the fault. The estimate of the lease duration is never too high.</summary>
+    /// <summary>Whether the leader may outlast the fault.</summary>
     public bool IsShorterThanLease => TargetsLeader && Duration < LeaseDuration;
 
     /// <summary>Whether a scorecard measures the leaderless time, so that the history's value is not shown.</summary>

@@ -44,7 +44,7 @@ internal sealed class FailoverTestRunner(
         if (test is null)
             return null;
         if (target is null)
-            return Refuse(test, $"not sent: {(submission.Node is null ? "there is no leader" : "the member has left")}");
+            return Refuse(test, submission.Node is null ? "not sent: there is no leader" : "not sent: the member left");
 
         // Monitoring starts before the fault is sent, because the next leader may be elected before the node's response
         // arrives.

@@ -40,7 +40,7 @@ internal sealed class Scorecards(
     /// <summary>Returns the latest failover test scorecard of an election, or null if none has been started.</summary>
     public Scorecard? Find(string election) => _cards.GetValueOrDefault(election);
 
-    /// <summary>Starts all tests of an election in the background. Returns false if any election's are running.</summary>
+    /// <summary>Starts all tests of an election in the background. Returns false if any are running.</summary>
     public bool TryStart(string election)
     {
         var started = new Scorecard(election, clock.GetUtcNow());
