@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using AspireElection.Tests.Workers;
 
 namespace AspireElection.Tests.Page;
 
@@ -41,5 +42,26 @@ public sealed class ScorecardTests : PageTestBase
                     card,
                     $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d became leader (again )?\|$"),
                 $"{fault}:\n{card}");
+    }
+
+    [Fact]
+    public async Task A_test_whose_successor_cannot_be_polled_does_not_count_as_free_of_two_leaders()
+    {
+        await LeaderAsync("--node-id n1 --lease-duration 2500ms", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+        Own(await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2 --lease-duration 2500ms"));
+        var dashboard = await AdminDashboardAsync();
+        await dashboard.PageAsync("Members <span class=\"count\">2</span>", "has led");
+        using var visitor = new Visitor(dashboard);
+        await visitor.SignInAsync(PageToken);
+
+        await visitor.SendAsync("all");
+
+        var card = "";
+        await Wait.UntilAsync(
+            async () => (card = await dashboard.Http.GetStringAsync("/scorecard.md")).Contains("n2 became leader"),
+            "the first test has ended",
+            () => card,
+            TimeSpan.FromMinutes(1));
+        Assert.DoesNotContain("| never |", card, StringComparison.Ordinal);
     }
 }

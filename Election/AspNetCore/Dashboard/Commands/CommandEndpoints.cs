@@ -78,6 +78,8 @@ internal static class CommandEndpoints
         if (!await page.IsAdminAsync(http))
             return await page.RejectAsync(
                 StatusCodes.Status403Forbidden, "Commands require admin access to the election page.");
+        if (!http.Request.HasFormContentType)
+            return await page.RejectAsync(StatusCodes.Status415UnsupportedMediaType, "A command must be a form.");
 
         var form = await http.Request.ReadFormAsync(http.RequestAborted);
         var range = RangeOf(form[CommandSubmission.RangeField]);

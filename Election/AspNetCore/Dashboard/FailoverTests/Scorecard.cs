@@ -21,7 +21,7 @@ internal sealed record Scorecard(string Election, DateTimeOffset At)
 
     public int MeasuredCount => Rows.Count(row => row.HasOverlap is not null);
 
-    /// <summary>Claims only what the page has measured, which it cannot for a test that a node has refused.</summary>
+    /// <summary>Claims only what the page has measured, which needs responses from both leaders of a test.</summary>
     public string Verdict
     {
         get

@@ -152,10 +152,12 @@ internal sealed class Scorecards(
 
             // Keep recording which node leads, because the faulted node may recover and still act as the leader.
             test = await MeasureAsync(test, recorder, duration ?? snapshot.LeaseDuration);
+            // A gap is known only if both leaders have responded to the polls. An overlap would otherwise go unseen.
+            var isMeasured = recorder.HasOverlap || test.PolledGap is not null;
             return new(CommandText.Title(test), CommandText.Result(test))
             {
                 Gap = test.PolledGap is { } gap ? FailoverTestText.UpperBound(gap) : "–",
-                HasOverlap = recorder.LeaderObserved.IsCompleted ? recorder.HasOverlap : null,
+                HasOverlap = isMeasured ? recorder.HasOverlap : null,
             };
         }
         finally

@@ -14,6 +14,7 @@ internal static class NodeErrors
     public static string Rejection(HttpStatusCode status) => status switch
     {
         HttpStatusCode.Conflict => NotLeader,
+        HttpStatusCode.NotFound => "rejected: the node runs an earlier release",
         HttpStatusCode.Unauthorized =>
             "rejected: the node has another token than this page, or another process has taken its address",
         _ => $"rejected: the node returned HTTP {(int)status}",
