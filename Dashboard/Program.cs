@@ -5,7 +5,7 @@ using AspireElection.ServiceDefaults;
 var builder = WebApplication.CreateBuilder(CommandLine.Page.Read(args));
 builder.AddServiceDefaults().AddPageSettings();
 var settings = builder.Configuration;
-var signIn = AdminLink.AddTo(builder, hostsVariable: "DASHBOARD_HOSTS");
+var signIn = AdminLink.AddTo(builder, hostVariables: "DASHBOARD_HOSTS");
 
 foreach (var name in settings.GetList("LOCK_NAME").DefaultIfEmpty("leader-election-demo").Distinct())
 {

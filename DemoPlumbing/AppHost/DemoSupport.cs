@@ -68,7 +68,7 @@ internal static class DemoSupport
         page.WithEnvironment(PageToken, builder.AddSecret("dashboard-admin-token", builder.Configuration[PageToken]!))
             .WithEnvironment("ASPIRE_DASHBOARD_LINK", links.AspireDashboard)
             .WithEnvironment("ASPIRE_WORKER_RESOURCE", worker.Resource.Name);
-        builder.Configuration["ELECTION_PAGE_LINK"] = links.Page;
+        builder.Configuration["ELECTION_PAGE_LINK"] ??= links.Page;
 
         builder.Services.AddHostedService(services => new StartupProgress(services, links, flags.Open));
         builder.Services.AddHostedService(services => new StartupFailures(services, links));
@@ -81,13 +81,18 @@ internal static class DemoSupport
         this IDistributedApplicationBuilder builder, string name, string value) =>
         builder.AddParameter(name, value, secret: true);
 
+    /// <summary>Sets a variable, unless <c>AppHost.cs</c> has set it.</summary>
+    public static IResourceBuilder<DotnetProjectResource> WithDefault(
+        this IResourceBuilder<DotnetProjectResource> project, string name, object value) =>
+        project.WithEnvironment(context => context.EnvironmentVariables.TryAdd(name, value));
+
     private static IResourceBuilder<DotnetProjectResource> WithLocalDefaults(
         this IResourceBuilder<DotnetProjectResource> project, int preferredPort) => project
         .WithEndpoint(
             "http",
             http => http.Port ??= project.ApplicationBuilder.FixedOrFreePort(project.Resource.Name, preferredPort))
         // A shell may define this variable for another application, whose database the workers would migrate.
-        .WithEnvironment("DATABASE_URL", "")
+        .WithDefault("DATABASE_URL", "")
         // If the Aspire dashboard is down, retries of telemetry exports would delay a worker's exit by 15 s.
         .WithEnvironment("OTEL_DOTNET_EXPERIMENTAL_OTLP_RETRY", "")
         .WithEnvironment(context =>
@@ -100,10 +105,12 @@ internal static class DemoSupport
     private static void DisableHttpsCertificates(this IDistributedApplicationBuilder builder)
     {
 #pragma warning disable ASPIRECERTIFICATES001 // Aspire has no other way to opt out.
-        foreach (var executable in builder.Resources.OfType<ExecutableResource>())
+        foreach (var executable in builder.Resources.OfType<ExecutableResource>().Where(IsUndecided))
             builder.CreateResourceBuilder(executable).WithoutHttpsCertificate();
-        foreach (var container in builder.Resources.OfType<ContainerResource>())
+        foreach (var container in builder.Resources.OfType<ContainerResource>().Where(IsUndecided))
             builder.CreateResourceBuilder(container).WithoutHttpsCertificate();
+
+        static bool IsUndecided(IResource resource) => !resource.HasAnnotationOfType<HttpsCertificateAnnotation>();
 #pragma warning restore ASPIRECERTIFICATES001
     }
 }

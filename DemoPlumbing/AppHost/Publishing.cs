@@ -33,9 +33,9 @@ internal static class Publishing
         }
 
         // The .NET images have no Kerberos library, and Npgsql's attempt to load it prints an error.
-        worker.WithEnvironment("PGGSSENCMODE", "disable");
-        page.WithEnvironment("PGGSSENCMODE", "disable")
-            .WithEnvironment("DASHBOARD_HOSTS", page.GetEndpoint("http").Property(EndpointProperty.Host));
+        worker.WithDefault("PGGSSENCMODE", "disable");
+        page.WithDefault("PGGSSENCMODE", "disable")
+            .WithDefault("DASHBOARD_HOSTS", page.GetEndpoint("http").Property(EndpointProperty.Host));
         builder.OnBeforePublish((publishing, _) =>
         {
             SetExitCodeAfterFailure(publishing.Services);

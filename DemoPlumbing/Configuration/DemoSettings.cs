@@ -15,6 +15,12 @@ internal static class DemoSettings
     public static string[] GetList(this IConfiguration settings, string key, char separator = ',') =>
         settings[key]?.Split(separator, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
 
+    public static void ApplyAliases(this IConfiguration settings, IEnumerable<Setting> table)
+    {
+        foreach (var alias in table.Where(each => each.Option is not null && settings[each.Key] is not null))
+            settings[$"AspireElection:{alias.Option}"] = settings[alias.Key];
+    }
+
     /// <summary>Uses one of the stores that the entry files do not name. The library validates their options.</summary>
     public static ElectionBuilder UseOtherStore(this ElectionBuilder election, IConfiguration settings) =>
         settings["ELECTION_STORE"] switch

@@ -11,7 +11,7 @@ internal static class HostNames
     /// <param name="isExempt">Whether a request passes with any name.</param>
     public static void UseHostNames(this WebApplication app, string variable, Func<HttpRequest, bool>? isExempt = null)
     {
-        StringSegment[] names = ["localhost", "*.localhost", .. app.Configuration.GetList(variable)];
+        StringSegment[] names = ["localhost", "*.localhost", .. app.Configuration.GetList(variable).Select(Validate)];
         app.Use((http, next) =>
         {
             var host = http.Request.Host;
@@ -22,5 +22,12 @@ internal static class HostNames
             http.Response.StatusCode = StatusCodes.Status400BadRequest;
             return http.Response.WriteAsync($"This host name is not allowed; add it to {variable}.\n");
         });
+
+        string Validate(string name) =>
+            Uri.CheckHostName(name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name)
+                is not UriHostNameType.Unknown
+                ? name
+                : throw ExitCodes.InvalidSettings(
+                    $"{variable} has '{Flags.Redact(name)}'; allowed: comma-separated names, or *.example.org");
     }
 }

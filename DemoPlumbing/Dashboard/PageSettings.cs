@@ -13,6 +13,7 @@ internal static class PageSettings
                 "The store is 'quorum', which only its peers can read; open /page/ on one of the workers");
         }
 
+        builder.Configuration.ApplyAliases(Setting.OfPage);
         builder.Configuration.ChooseStore("kubernetes", "file");
         builder.Configuration["ASPIRE_WORKER_RESOURCE"] ??= "worker";
         // The variable PORT is ignored, because a shell that sets it for a worker would set it for the page too.

@@ -29,8 +29,8 @@ internal sealed class AdminLink(string token, bool isLocal)
 
     /// <summary>Adds the sign-in and its policies. Anyone on this machine may read a page on loopback.</summary>
     /// <param name="builder">The application, whose addresses have been chosen.</param>
-    /// <param name="hostsVariable">The setting with its host names, by which a proxy exposes it.</param>
-    public static AdminLink AddTo(WebApplicationBuilder builder, string hostsVariable)
+    /// <param name="hostVariables">The settings with its host names, by which a proxy exposes it.</param>
+    public static AdminLink AddTo(WebApplicationBuilder builder, params string[] hostVariables)
     {
         var token = builder.Configuration[TokenVariable] ?? RandomNumberGenerator.GetHexString(32, lowercase: true);
         if (token.Length < MinTokenLength)
@@ -39,8 +39,9 @@ internal sealed class AdminLink(string token, bool isLocal)
                 $"{TokenVariable} has {token.Length} characters; allowed: at least {MinTokenLength}");
         }
 
-        var isLocal = ListenUrls.Read(builder.Configuration)
-            .Concat(builder.Configuration.GetList(hostsVariable).Select(host => $"http://{host}"))
+        var isLocal = hostVariables.SelectMany(variable => builder.Configuration.GetList(variable))
+            .Select(host => host.Contains("://", StringComparison.Ordinal) ? host : $"http://{host}")
+            .Concat(ListenUrls.Read(builder.Configuration))
             .All(url => Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.IsLoopback);
         var link = new AdminLink(token, isLocal);
         // At Information, ASP.NET Core logs each request's URL, which would expose the token of the admin link.

@@ -9,9 +9,7 @@ internal static class WorkerSettings
     public static WebApplicationBuilder AddWorkerSettings(this WebApplicationBuilder builder)
     {
         var settings = builder.Configuration;
-        foreach (var alias in Setting.OfWorker.Where(each => each.Option is not null && settings[each.Key] is not null))
-            settings[$"AspireElection:{alias.Option}"] = settings[alias.Key];
-
+        settings.ApplyAliases(Setting.OfWorker);
         settings.ChooseStore("kubernetes", "file", "quorum", "memory");
         ValidateSqlite(settings);
         builder.Listen(settings["ELECTION_STORE"] == "quorum"

@@ -1,4 +1,4 @@
-# The read-only election page. To open it:
+# The election page, without commands. It joins the election as an observer, so it writes to the database. To open it:
 #   kubectl port-forward service/dashboard 8080:80
 #   kubectl logs deployment/dashboard                  and open the link after dashboard-admin:
 # For a link that outlasts a restart and stays out of the log, set DASHBOARD_ADMIN_TOKEN from a secret.

@@ -12,16 +12,12 @@ internal static class StatusEndpoints
 {
     private static readonly TimeSpan JobsTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Probes and load balancers use any host name, so only these paths require a known one.</summary>
-    private static readonly PathString[] DetailedPaths = ["/election", "/jobs", "/page"];
-
     public static void MapStatusEndpoints(this WebApplication app)
     {
         var candidates = app.Services.GetRequiredService<Elections>().Candidates;
         var candidate = candidates[0];
         var options = app.Services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(candidate.Election);
-        app.UseHostNames("NODE_HOSTS", request =>
-            !DetailedPaths.Any(request.Path.StartsWithSegments) || IsOwnName(request.Host.Host, options.Address()));
+        app.UseHostNames("NODE_HOSTS", request => IsExempt(request, options.Address()));
 
         // The order gives precedence to a home page in Program.cs.
         app.MapGet("/", () => LeaderText.Format(candidate.Snapshot())).WithOrder(1);
@@ -33,11 +29,22 @@ internal static class StatusEndpoints
             JobsAsync(candidate, services, token));
     }
 
-    /// <summary>Another site cannot register a name without a dot, such as a container's <c>worker-1</c>.</summary>
-    private static bool IsOwnName(string host, string? address) =>
-        (host.Length > 0 && !host.Contains('.', StringComparison.Ordinal)) ||
-        host.Equals(Environment.MachineName, StringComparison.OrdinalIgnoreCase) ||
-        (address is not null && host.Equals(new Uri(address).Host, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Probes and load balancers use any host name, so only the paths with details need a known one.</summary>
+    private static bool IsExempt(HttpRequest request, string? address)
+    {
+        var host = request.Host.Host;
+        if (address is not null && host.Equals(new Uri(address).Host, StringComparison.OrdinalIgnoreCase))
+            return true;
+
+        // The page is open to anyone if no setting names the host, so a proxy must not reach it by another name.
+        if (request.Path.StartsWithSegments("/page"))
+            return false;
+
+        // Another site cannot register a name without a dot, such as that of a container.
+        var isOwnName = (host.Length > 0 && !host.Contains('.', StringComparison.Ordinal)) ||
+            host.Equals(Environment.MachineName, StringComparison.OrdinalIgnoreCase);
+        return isOwnName || !(request.Path.StartsWithSegments("/election") || request.Path.StartsWithSegments("/jobs"));
+    }
 
     /// <summary>
     /// Returns the persisted state of each job, or an initial state if it has none. Every node returns the same result.

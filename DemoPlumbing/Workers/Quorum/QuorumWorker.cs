@@ -9,7 +9,7 @@ internal static class QuorumWorker
     public static void UseQuorumWithPage(this ElectionBuilder election, WebApplicationBuilder builder)
     {
         election.UseQuorum(new QuorumPeer(builder.Configuration).Configure);
-        AdminLink.AddTo(builder, hostsVariable: "NODE_HOSTS");
+        AdminLink.AddTo(builder, "NODE_HOSTS", "NODE_ADDRESS", "AspireElection:Address");
     }
 
     /// <param name="app">The application.</param>

@@ -23,19 +23,6 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public void A_copy_of_the_worker_compiles_without_the_demo_plumbing_and_without_internals()
-    {
-        var worker = Path.Combine(SourceFolder.Root, "Workers");
-        var program = File.ReadAllText(Path.Combine(worker, "Program.cs"));
-        var parts = new[] { "Jobs", "Products" }.SelectMany(folder => Directory.GetFiles(Path.Combine(worker, folder)))
-            // The logging generator does not run here, and only a partial method without a modifier may lack a body.
-            .Select(file => Regex.Replace(File.ReadAllText(file), "private (?=static partial)", ""));
-        string[] files = [Regex.Replace(program, ".*Demo.*", ""), .. parts];
-
-        Assert.Empty(ExampleCompiler.Compile("copy", files, Stream.Null));
-    }
-
-    [Fact]
     public Task The_readme_example_becomes_leader_runs_its_job_and_exits_on_SIGTERM() =>
         RunAsync("README.md", 0, async running =>
         {

@@ -37,6 +37,8 @@ public sealed class DashboardProcessTests : IAsyncDisposable
 
     [Theory]
     [InlineData("--store quorum", "open /page/ on one of the workers")]
+    [InlineData("--page-hosts *", "DASHBOARD_HOSTS has '*'; allowed: ")]
+    [InlineData("--lease-duration soon", "AspireElection:LeaseDuration is 'soon'")]
     [InlineData("--lock-name a,b/c", "Election is 'b/c'")]
     public async Task An_invalid_setting_is_reported_in_one_line_with_exit_code_2(string flags, string expected)
     {
@@ -59,6 +61,9 @@ public sealed class DashboardProcessTests : IAsyncDisposable
             Assert.Equal(HttpStatusCode.OK, await StatusAsync(browser, link));
             Assert.Equal(HttpStatusCode.OK, await StatusAsync(browser, new(link, Commands)));
         }
+
+        using var notForm = await _browser.PostAsync(new Uri(link, Commands), new StringContent("text"));
+        Assert.Equal(HttpStatusCode.UnsupportedMediaType, notForm.StatusCode);
     }
 
     [Theory]
@@ -124,10 +129,26 @@ public sealed class DashboardProcessTests : IAsyncDisposable
             $"ELECTION_CLUSTER_KEY={Token}",
             "DOTNET_ENVIRONMENT=Development"));
         var link = await ReadLinkAsync(worker);
+        _browser.BaseAddress = link;
 
+        Assert.Equal(HttpStatusCode.BadRequest, await _browser.StatusAsync("/page/", "intranet"));
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(_browser, new(link, $"page/{Commands}")));
         Assert.Contains("leader-election-demo", await _browser.GetStringAsync(link));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(_browser, new(link, $"page/{Commands}")));
+    }
+
+    [Fact]
+    public async Task A_quorum_worker_behind_a_proxy_serves_the_page_only_with_its_link()
+    {
+        var port = FreePorts.Next();
+        await ReadLinkAsync(_processes.Track(new WorkerProcess(
+            $"--store quorum --node-id a --data-dir \"{_folder.Path}\" --peers a=http://127.0.0.1:{port} " +
+            "--address elections.example.org",
+            $"ELECTION_CLUSTER_KEY={Token}",
+            "DOTNET_ENVIRONMENT=Development")));
+        _browser.BaseAddress = new($"http://127.0.0.1:{port}");
+
+        Assert.Equal(HttpStatusCode.Forbidden, await _browser.StatusAsync("/page/", "elections.example.org"));
     }
 
     private static async Task<HttpStatusCode> StatusAsync(HttpClient browser, Uri address)
