@@ -106,7 +106,7 @@ public sealed class LeaderElectionTests
         Assert.Contains(restarted, v => v.NodeId == leader.NodeId);
     }
 
-    [Fact, Suite(TestSuite.Topology)]
+    [Fact, Suite(TestSuite.Topology), AlsoTimed]
     public async Task An_exited_worker_is_restarted_after_five_seconds()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
@@ -119,7 +119,8 @@ public sealed class LeaderElectionTests
         var watch = System.Diagnostics.Stopwatch.StartNew();
         await WaitForStateAsync(topology, id, s => s == KnownResourceStates.Running);
 
-        Assert.InRange(watch.Elapsed.TotalSeconds, 4, 12);
+        Assert.True(watch.Elapsed >= TimeSpan.FromSeconds(4), $"The restart took only {watch.Elapsed}.");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(12), watch.Elapsed, "The restart");
         await topology.WaitForAgreementAsync(replicas: 3);
     }
 
