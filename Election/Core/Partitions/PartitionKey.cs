@@ -15,10 +15,22 @@ public sealed record PartitionKey(string Key, DateTimeOffset? Begins = null, Dat
     private static readonly DateTimeOffset Earliest = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset Latest = new(2199, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
+    /// <summary>
+    /// Gets the IANA ID of the time zone that replaces that of the job's cron schedule for this key, or null. A
+    /// change is an edit of the key's schedule. An unknown ID holds back only this key, and is reported.
+    /// </summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether the job or service is paused for this key. A job with
+    /// <see cref="Jobs.JobSchedule.RunEveryOccurrence"/> runs the key's occurrences when the pause ends.
+    /// </summary>
+    public bool IsPaused { get; init; }
+
     internal bool Includes(DateTimeOffset time) => !(time < Begins || time >= Ends);
 
     /// <summary>Returns the key with its times as they are stored, which changes none of its occurrences.</summary>
-    internal PartitionKey Normalize() => new(Key, Normalize(Begins), Normalize(Ends));
+    internal PartitionKey Normalize() => this with { Begins = Normalize(Begins), Ends = Normalize(Ends) };
 
     private static DateTimeOffset? Normalize(DateTimeOffset? time)
     {

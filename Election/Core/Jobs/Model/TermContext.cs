@@ -32,6 +32,10 @@ internal sealed record TermContext(WorkContext Context, Leadership Leadership, P
     public Commands ExchangeCommands(WorkDefinition work, JobControlRecord applied, bool existed = true)
     {
         Context.Commands.Remember(work, applied, isLeader: Partition is null);
-        return Context.Commands.For(work, Partition?.Key, existed) with { Listing = Partition?.FindListing?.Invoke() };
+        return CommandsFor(work, existed);
     }
+
+    /// <summary>Returns the latest commands, with what the plan has about the partition's key.</summary>
+    public Commands CommandsFor(WorkDefinition work, bool existed = true) =>
+        Context.Commands.For(work, Partition?.Key, existed) with { Listing = Partition?.FindListing?.Invoke() };
 }

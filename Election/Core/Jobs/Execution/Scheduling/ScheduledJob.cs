@@ -262,7 +262,7 @@ internal sealed class ScheduledJob : ActiveWork
             ReportResult(result);
 
         // Only this term knows which occurrences have passed behind the attempt, and it may end with this save.
-        Plan = JobRules.Update(Plan, Term.Context.Commands.For(_job, Key), now);
+        Plan = JobRules.Update(Plan, Term.CommandsFor(_job), now);
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
         Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);

@@ -9,8 +9,8 @@ internal sealed record KeyListing
     public DateTimeOffset? ListedSince { get; init; }
 
     /// <summary>
-    /// The last listing that lacked the key or had narrower times, or else the first listing. It is forgotten after an
-    /// owner has applied it, so that a later loss of the partition's record repeats nothing.
+    /// The last listing that lacked the key or had other times, or else the first listing. It stays until the
+    /// partition's record has the key's times, and is then forgotten, so that a loss of that record repeats nothing.
     /// </summary>
     public DateTimeOffset? AbsentAt { get; init; }
 
@@ -20,11 +20,23 @@ internal sealed record KeyListing
     /// <inheritdoc cref="Partitions.PartitionKey.Ends"/>
     public DateTimeOffset? Ends { get; init; }
 
+    /// <inheritdoc cref="Partitions.PartitionKey.TimeZone"/>
+    public string? TimeZone { get; init; }
+
+    /// <inheritdoc cref="Partitions.PartitionKey.IsPaused"/>
+    public bool IsPaused { get; init; }
+
     /// <summary>False if the key's times are unknown, because the plan records no listings or lacks the key.</summary>
     public bool HasTimes { get; init; }
 
     /// <summary>The job's <see cref="Backlog.OwedSince"/>, for a key that has no record yet.</summary>
     public DateTimeOffset? OwedSince { get; init; }
+
+    /// <summary>When the job first had <see cref="JobSchedule.RunEveryOccurrence"/>, or null if it never had.</summary>
+    public DateTimeOffset? FirstOwedAt { get; init; }
+
+    /// <summary>When the job last lost that option, or null if it has it.</summary>
+    public DateTimeOffset? OwedUntil { get; init; }
 
     /// <summary>The first listing that lacked the key, if it is not listed anymore.</summary>
     public DateTimeOffset? RemovedAt { get; init; }

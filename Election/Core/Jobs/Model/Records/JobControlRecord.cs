@@ -17,6 +17,10 @@ internal sealed record JobControlRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PauseCommand? Pause { get; init; }
 
+    /// <summary>Whether the key source has paused the partition. Unlike a command, that affects no other key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsKeyPaused { get; init; }
+
     public bool IsDisabled { get; init; }
 
     /// <summary>When the last suspension began, or null if that is unknown.</summary>
@@ -42,7 +46,10 @@ internal sealed record JobControlRecord
     public long RunRequest { get; init; }
 
     [JsonIgnore]
-    public bool IsSuspended => IsPaused || IsDisabled;
+    public bool HasAnyPause => IsPaused || IsKeyPaused;
+
+    [JsonIgnore]
+    public bool IsSuspended => HasAnyPause || IsDisabled;
 
     /// <param name="entries">The ledger's entries below <see cref="JobState.KeyPrefix"/>.</param>
     /// <param name="job">The job's name.</param>
@@ -72,6 +79,7 @@ internal sealed record JobControlRecord
         var latest = PauseCommand.Later(Pause, commands.Pause);
         var pause = latest is { Previous: not null } ? latest with { Previous = null } : latest;
         var next = this with { IsPaused = pause?.IsPaused == true, Pause = pause, IsDisabled = commands.IsDisabled };
+        next = next with { IsKeyPaused = commands.Listing?.IsPaused == true };
         if (next.IsSuspended && !IsSuspended)
             next = next with { SuspendedAt = next.IsPaused ? Earlier(pause!.At, now) : now, WasDisabled = false };
 
@@ -83,6 +91,9 @@ internal sealed record JobControlRecord
             next = next with { ResumedAt = now, EnabledAt = now };
         else if (pause is not null && IsNewResume(pause))
             next = next.EndSuspension(Earlier(pause.At, now), wasSeen: IsSuspended, began: null);
+
+        if (IsKeyPaused && !next.IsKeyPaused)
+            next = next with { ResumedAt = now };
 
         // Partitions have no owner while they are disabled on all nodes.
         if (commands.Disabling is { IsPaused: false } enabling && next.AcceptsEnablingAt(enabling.At, now))

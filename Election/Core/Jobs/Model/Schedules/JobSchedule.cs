@@ -11,15 +11,13 @@ public sealed record JobSchedule
     internal const string WindowConflict =
         $"{nameof(StartWithin)} skips a late occurrence, and {nameof(RunEveryOccurrence)} runs it. Remove one of them.";
 
-    private readonly ZonedCron? _cron;
-
     private JobSchedule(string? version, TimeSpan? period)
     {
         Version = version;
         Period = period;
     }
 
-    private JobSchedule(ZonedCron cron) => _cron = cron;
+    private JobSchedule(ZonedCron cron) => Times = cron;
 
     /// <summary>
     /// Gets the schedule of a job that runs only when <see cref="ILeaderElection.RunJobAsync"/> requests it. A failed
@@ -37,10 +35,10 @@ public sealed record JobSchedule
     public TimeSpan? Period { get; }
 
     /// <summary>Gets the cron expression, or null if this is not a cron schedule.</summary>
-    public string? Expression => _cron?.Expression;
+    public string? Expression => Times?.Expression;
 
     /// <summary>Gets the time zone of the cron expression, or null if this is not a cron schedule.</summary>
-    public TimeZoneInfo? Zone => _cron?.Zone;
+    public TimeZoneInfo? Zone => Times?.Zone;
 
     internal bool HoldsBackOtherWork { get; private init; }
 
@@ -60,6 +58,8 @@ public sealed record JobSchedule
     internal bool IsCron => Expression is not null;
 
     internal bool IsRunOnce => Version is not null;
+
+    private ZonedCron? Times { get; init; }
 
     /// <summary>
     /// Creates a schedule that runs the job until it has succeeded once for the given version, under any leader. A
@@ -224,13 +224,24 @@ public sealed record JobSchedule
     /// <summary>Returns the next cron occurrence after the given time, or null if there is none.</summary>
     internal DateTimeOffset? NextAfter(DateTimeOffset time)
     {
-        var next = _cron!.NextAfter(time < Begins ? Begins.Value.AddTicks(-1) : time);
+        var next = Times!.NextAfter(time < Begins ? Begins.Value.AddTicks(-1) : time);
         return next >= Ends ? null : next;
     }
 
     /// <summary>Returns this schedule with the beginning and the end of another.</summary>
     internal JobSchedule Within(JobSchedule other) =>
         IsCron ? this with { Begins = other.Begins, Ends = other.Ends } : this;
+
+    /// <summary>Returns a cron schedule in a key's time zone, if it has one. Null if that zone is unknown.</summary>
+    internal JobSchedule? InZone(string? timeZone)
+    {
+        if (timeZone is null || !IsCron)
+            return this;
+
+        return TimeZoneInfo.TryFindSystemTimeZoneById(timeZone, out var zone)
+            ? this with { Times = new(Expression!, zone) }
+            : null;
+    }
 
     /// <summary>Whether a result of <see cref="ToString"/>, as stored in a job's state, is a cron schedule.</summary>
     internal static bool IsCronText(string? text) =>
@@ -267,14 +278,14 @@ public sealed record JobSchedule
     /// <summary>All dates of a cron schedule have the same times, so any three occurrences show this.</summary>
     internal bool IsAtMostDaily(DateTimeOffset from)
     {
-        var first = _cron!.NextAfter(from);
-        var second = first is null ? null : _cron.NextAfter(first.Value);
-        var third = second is null ? null : _cron.NextAfter(second.Value);
+        var first = Times!.NextAfter(from);
+        var second = first is null ? null : Times.NextAfter(first.Value);
+        var third = second is null ? null : Times.NextAfter(second.Value);
         return first?.Date != second?.Date && second?.Date != third?.Date;
     }
 
     /// <inheritdoc cref="ZonedCron.CountAfter"/>
-    internal long CountAfter(DateTimeOffset after, DateTimeOffset through) => _cron!.CountAfter(after, through);
+    internal long CountAfter(DateTimeOffset after, DateTimeOffset through) => Times!.CountAfter(after, through);
 
     /// <summary>Moves a missed run past those that were due before a time. Null if no later run is due.</summary>
     internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time)

@@ -92,7 +92,7 @@ internal static partial class JobRules
             // The key was absent on purpose, so it is not overdue.
             plan = plan with { Failures = plan.Failures with { DueSince = null, FirstAttemptUntil = null } };
             plan = MoveSchedule(plan, plan.Schedule.IsCron ? plan.Schedule.NextAfter(end.AddTicks(-1)) : end, now);
-            plan = ListPassed(plan, first, end, plan.Control.IsPaused);
+            plan = ListPassed(plan, first, end, plan.Control.HasAnyPause);
         }
 
         // In a pause, these would stay due until the time of the absence is forgotten.

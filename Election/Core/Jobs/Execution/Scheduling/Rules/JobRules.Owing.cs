@@ -37,7 +37,7 @@ internal static partial class JobRules
             return plan;
 
         plan = MoveSchedule(CloseWaitingRun(plan), plan.Schedule.NextAfter(time), now);
-        return PassOver(plan, first, time.AddTicks(1), plan.Control.IsPaused);
+        return PassOver(plan, first, time.AddTicks(1), plan.Control.HasAnyPause);
     }
 
     /// <summary>Makes room for a later occurrence. A run that has failed is reported now, and only now.</summary>

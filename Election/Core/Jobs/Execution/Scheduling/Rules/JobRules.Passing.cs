@@ -13,7 +13,7 @@ internal static partial class JobRules
         if (plan.Control.IsDisabled)
             return plan;
 
-        return PassOver(plan, knownSince.AddTicks(1), plan.Scheduled?.Wall, plan.Control.IsPaused);
+        return PassOver(plan, knownSince.AddTicks(1), plan.Scheduled?.Wall, plan.Control.HasAnyPause);
     }
 
     /// <summary>Lists what has passed in a pause. Only a later read shows that the job was still paused.</summary>
@@ -31,10 +31,10 @@ internal static partial class JobRules
     /// <summary>Returns the schedule position if it is in the current pause, and is to be listed.</summary>
     private static DateTimeOffset? FindNextPausedOccurrence(JobPlan plan)
     {
-        if (plan is not { Control: { IsPaused: true, WasDisabled: false }, Schedule.IsCron: true, Scheduled: { } next })
+        if (plan is not { Schedule.IsCron: true, Owes: false, Scheduled: { } next })
             return null;
 
-        if (plan.Owes)
+        if (!plan.Control.HasAnyPause || plan.Control.WasDisabled)
             return null;
 
         return next.Wall > plan.Control.SuspendedAt && !IsFrequent(plan.Schedule, next.Wall) ? next.Wall : null;
@@ -65,7 +65,7 @@ internal static partial class JobRules
             return GiveUp(plan, passed);
 
         plan = BeginEditAt(ForgetClosedRun(CloseWaitingRun(plan)), passed);
-        return PassOver(plan, passed, passed.AddTicks(1), plan.Control.IsPaused);
+        return PassOver(plan, passed, passed.AddTicks(1), plan.Control.HasAnyPause);
     }
 
     /// <summary>Owes or lists the occurrences until before a time, which is null if no later one follows.</summary>
