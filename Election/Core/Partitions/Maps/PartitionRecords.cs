@@ -49,14 +49,18 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
         List<JobState?> states = [];
         foreach (var batch in keys.Chunk(ReadsPerRound))
         {
-            var records = ReadsBatches
-                ? await ReadBatchAsync(batch, map.HasFixedCount, needsHistory, cancellationToken)
-                : await Task.WhenAll(batch.Select(key => ReadRecordAsync(key, map.HasFixedCount, cancellationToken)));
+            var records = await ReadRoundAsync(batch, map.HasFixedCount, needsHistory, cancellationToken);
             states.AddRange(records.Select(record => ToState(map, record)));
         }
 
         return [.. states];
     }
+
+    /// <summary>Reads the records of up to <see cref="ReadsPerRound"/> keys.</summary>
+    public Task<JobRecord[]> ReadRoundAsync(
+        string[] keys, bool hasFixedCount, bool needsHistory, CancellationToken cancellationToken) => ReadsBatches
+        ? ReadBatchAsync(keys, hasFixedCount, needsHistory, cancellationToken)
+        : Task.WhenAll(keys.Select(key => ReadRecordAsync(key, hasFixedCount, cancellationToken)));
 
     /// <summary>The history can show a result that the state lacks. An earlier release keeps more in it.</summary>
     private static bool DependsOnHistory(JobRecord brief) => brief.State is { } state &&
