@@ -230,17 +230,23 @@ internal sealed class PartitionNode
     }
 
     /// <summary>
-    /// Whether new terms wait for the planner, because no node has listed the keys since an occurrence. A key may have
-    /// ended in that outage. The wait is limited, because the planner's build may have a schedule without listings.
+    /// Whether new terms wait for the planner, because no node has called the key source since an occurrence. A key may
+    /// have ended in that outage. The wait is limited, because the planner's build may not have a cron schedule.
     /// While the key source fails, a job that owes its occurrences keeps waiting, because it loses none.
     /// </summary>
     private bool AwaitsListing()
     {
         var schedule = Service.Definition.TracksListings ? Service.Definition.Work.Schedule : null;
-        var unlisted = _ledger.ListedAt is { } listedAt ? schedule?.NextAfter(listedAt) : null;
+        if (schedule is null || _keyConfirmation is null || _ledger.ListedAt is not { } listedAt)
+        {
+            _outdatedSince = null;
+            return false;
+        }
+
+        var unlisted = _ledger.Plan!.NextOccurrence(schedule, listedAt);
         var isOutdated = Service.Work.Clock.GetUtcNow() - unlisted > Times.KeyRefreshPeriod + Times.ReportTimeout;
-        _outdatedSince = isOutdated && _keyConfirmation is not null ? _outdatedSince ?? Clock.GetTimestamp() : null;
-        var keepsWaiting = schedule is { OwesOccurrences: true } && _ledger.Plan?.KeyError is not null;
+        _outdatedSince = isOutdated ? _outdatedSince ?? Clock.GetTimestamp() : null;
+        var keepsWaiting = schedule.OwesOccurrences && _ledger.Plan.KeyError is not null;
         return _outdatedSince is { } since &&
             (keepsWaiting || Clock.GetElapsedTime(since) < Times.LeaseDuration + KeySource.TimeLimit);
     }

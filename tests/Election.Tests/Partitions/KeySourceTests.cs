@@ -50,7 +50,7 @@ public sealed class KeySourceTests
     [InlineData("throws", "The database is down.")]
     [InlineData("throws while listing", "The database is down.")]
     [InlineData("null", "returned null")]
-    [InlineData("null key", "listed null as a key")]
+    [InlineData("null key", "returned null as a key")]
     [InlineData("long key", "a key of 1025 characters; allowed: at most 1024")]
     [InlineData("half a pair", "half of a surrogate pair")]
     [InlineData("endless", "more keys than the 4096 that fit")]

@@ -22,7 +22,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
-    private volatile KeyIndex _index = new(PartitionPlan.Unassigned(0), []);
+    private volatile KeyIndex _index = KeyIndex.Of(PartitionPlan.Unassigned(0));
     private TaskCompletionSource? _keysWanted;
     private int _admitted;
     private int _lost;
@@ -31,7 +31,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     public Action OnChanged => onChanged;
 
     /// <summary>The removed keys whose unfinished runs this node keeps, or null. Set it before each plan.</summary>
-    public IReadOnlyDictionary<string, DateTimeOffset>? Removed { get; set; }
+    public IReadOnlyDictionary<string, KeyListing>? Removed { get; set; }
 
     public int OwnedCount => Math.Min(Volatile.Read(ref _admitted), service.MaxPerNode);
 
@@ -194,11 +194,11 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         var acceptsPartition = hasRoom && service.IsEnabled && !_isStopped;
         if (acceptsPartition && index.TryGetValue(key, out var position))
         {
-            // The term outlasts the removal of its key by a moment.
-            var last = plan.ListingOf(key) with { HasTimes = false };
+            // Code that keeps the context can outlast the lease.
+            var first = plan.ListingOf(key) with { HasTimes = false };
             return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store)
             {
-                FindListing = service.Definition.Count > 0 ? null : () => _index.FindListing(key) ?? last,
+                FindListing = service.Definition.Count > 0 ? null : () => _index.FindListing(key) ?? first,
             };
         }
 
@@ -212,7 +212,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         if (_index.Positions.ContainsKey(key) || !service.IsEnabled || _isStopped)
             return null;
 
-        var listing = new KeyListing { RemovedAt = removedAt };
+        var listing = _index.Plan.WithOwing(Removed?.GetValueOrDefault(key) ?? new() { RemovedAt = removedAt });
         return new(key, index: 0, count: 1, leadership, service.Context.Store) { FindListing = () => listing };
     }
 
@@ -229,17 +229,24 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
 
     private void AdoptKeys(PartitionPlan plan)
     {
-        var previous = _index.Plan;
-        _index = KeyIndex.Of(plan);
-        if (_leases.Keys.Any(key => previous.ListingOf(key) != plan.ListingOf(key)))
+        var previous = _index;
+        var next = KeyIndex.Of(plan);
+        foreach (var key in _leases.Keys.Where(key => !next.Positions.ContainsKey(key)))
+        {
+            if (previous.FindListing(key) is { } last)
+                next.Departed[key] = last with { HasTimes = false };
+        }
+
+        _index = next;
+        if (_leases.Keys.Any(key => previous.FindListing(key) != next.FindListing(key)))
             service.Work.Commands.WakeSchedulers();
     }
 
     private void OpenRemovedLeases()
     {
         var room = MaxStarting - _leases.Values.Count(lease => lease.IsStarting);
-        foreach (var (key, removedAt) in Removed?.Where(key => !_leases.ContainsKey(key.Key)).Take(room) ?? [])
-            _leases[key] = new PartitionLease(service, this, key, removedAt);
+        foreach (var (key, listing) in Removed?.Where(key => !_leases.ContainsKey(key.Key)).Take(room) ?? [])
+            _leases[key] = new PartitionLease(service, this, key, listing.RemovedAt);
     }
 
     /// <summary>A lease causes another tick when it has started, which opens the next ones.</summary>
@@ -324,11 +331,15 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
 
     private sealed record KeyIndex(PartitionPlan Plan, Dictionary<string, KeyPosition> Positions)
     {
+        /// <summary>The last listings of removed keys, whose terms outlast the removal by a moment.</summary>
+        public Dictionary<string, KeyListing> Departed { get; } = [];
+
         public static KeyIndex Of(PartitionPlan plan) => new(
             plan,
             plan.OrderedSlots.Index()
                 .ToDictionary(slot => plan.Keys[slot.Item]!, slot => new KeyPosition(slot.Item, slot.Index)));
 
-        public KeyListing? FindListing(string key) => Positions.ContainsKey(key) ? Plan.ListingOf(key) : null;
+        public KeyListing? FindListing(string key) =>
+            Positions.ContainsKey(key) ? Plan.ListingOf(key) : Departed.GetValueOrDefault(key);
     }
 }

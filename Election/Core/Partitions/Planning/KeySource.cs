@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -44,7 +43,7 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
 
     /// <summary>Calls the key source once. The time limit applies even if it ignores its cancellation token.</summary>
     /// <param name="definition">Work that has a key source.</param>
-    /// <param name="maxKeys">The most keys that it may list.</param>
+    /// <param name="maxKeys">The most keys that it may return.</param>
     /// <param name="context">The context of the main election.</param>
     /// <param name="onCalled">Receives the call, which may outlast this method.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
@@ -123,31 +122,43 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     private static Dictionary<string, PartitionKey> Validate(IEnumerable<PartitionKey?>? listed, int max)
     {
         Dictionary<string, PartitionKey> keys = [];
+        HashSet<KeySettings> settings = [];
         var totalLength = 0;
         var count = 0;
         foreach (var entry in listed ?? throw Refuse($"it returned null instead of a list"))
         {
             if (entry?.Key is not { } key)
-                throw Refuse($"it listed null as a key");
+                throw Refuse($"it returned null as a key");
             if (key.Length > MaxKeyLength)
-                throw Refuse($"it listed a key of {key.Length} characters; allowed: at most {MaxKeyLength}");
+                throw Refuse($"it returned a key of {key.Length} characters; allowed: at most {MaxKeyLength}");
             if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(key)) != key)
-                throw Refuse($"it listed a key with half of a surrogate pair, which cannot be stored as text");
+                throw Refuse($"it returned a key with half of a surrogate pair, which cannot be stored as text");
             var stored = entry.Normalize();
-            var timesLength = stored is { Begins: null, Ends: null } ? 0 : 2 * TimeLength;
             if (keys.TryAdd(key, stored))
-                totalLength += JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length + timesLength;
+                totalLength += LengthOf(stored, settings);
             else if (keys[key] != stored)
-                throw Refuse($"it listed the key '{UntrustedText.Line(key)}' twice, with different times");
+                throw Refuse($"it returned the key '{UntrustedText.Line(key)}' twice, with different settings");
 
             count++;
             if (keys.Count > max || count > MaxListed)
-                throw Refuse($"it listed more keys than the {max} that fit in this store; use a fixed count instead");
+                throw Refuse($"it returned more keys than the {max} that fit in this store; use a fixed count instead");
             if (totalLength > MaxTotalLength)
                 throw Refuse($"its keys exceed {MaxTotalLength / 1024} KiB as JSON; use shorter keys, such as IDs");
         }
 
         return keys;
+    }
+
+    /// <summary>Returns the characters that a key adds to the plan and its supplement.</summary>
+    private static int LengthOf(PartitionKey key, HashSet<KeySettings> counted)
+    {
+        var length = PlanFormat.LengthOf(key.Key) + (key is { Begins: null, Ends: null } ? 0 : 2 * TimeLength);
+        var settings = new KeySettings(key.TimeZone, key.IsPaused);
+        if (settings == default)
+            return length;
+
+        var groupLength = counted.Add(settings) ? SupplementFormat.LengthOf(settings) : 0;
+        return length + SupplementFormat.LengthOfMember(key.Key) + groupLength;
     }
 
     private static InvalidOperationException Refuse(FormattableString reason) =>

@@ -52,13 +52,13 @@ internal sealed class Planner(
         var settled = FindSettled();
         var call = keys?.Latest;
         var listed = call?.List;
-        _keyPlanner.Observe(roster.Responsive);
+        await _keyPlanner.CheckRecordsAsync(call, cancellationToken);
         var hasRecovered = _recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration;
         var mayContinueRecovery = !hasRecovered;
         _advice = ledger.Plan is { } current ? _failures.Update(current, roster.Responsive) : FailureAdvice.None;
         var inputs = (
             ledger.Plan, roster.Revision, listed, settled.Count, mayContinueRecovery, _advice,
-            _keyPlanner.AppliedCount, service.Definition.Work.Schedule);
+            _keyPlanner.Revision, service.Definition.Work.Schedule);
         if (inputs != _plannedFor || !ledger.IsIntact)
         {
             // A trial plan shows whether the ledger is worth reading. Every write must follow a read, because the
@@ -70,7 +70,7 @@ internal sealed class Planner(
                 if (!MayWrite(listed))
                     return;
                 if (Plan(settled, call, mayContinueRecovery) is { } change)
-                    await WriteAsync(change.Plan, change.Moves, cancellationToken);
+                    await WriteAsync(change.Plan, change.Moves, call, cancellationToken);
             }
 
             _plannedFor = inputs;
@@ -143,7 +143,7 @@ internal sealed class Planner(
     {
         var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
         var listed = call?.List;
-        var keyed = listed?.Keys is { } current ? _keyPlanner.Apply(stored, current, call!.StartedAt) : stored;
+        var keyed = _keyPlanner.Apply(stored, call);
         var assignments =
             Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation, _advice);
         var moves = _history.Find(keyed, Clock.GetUtcNow());
@@ -165,7 +165,8 @@ internal sealed class Planner(
         return isSame ? null : (next, moves);
     }
 
-    private async Task WriteAsync(PartitionPlan plan, List<PartitionMove> moves, CancellationToken cancellationToken)
+    private async Task WriteAsync(
+        PartitionPlan plan, List<PartitionMove> moves, KeyCall? call, CancellationToken cancellationToken)
     {
         if (!leadership.IsTrusted)
             return;
@@ -178,8 +179,7 @@ internal sealed class Planner(
             _failures.OnPlanned(previous, plan);
         }
 
-        await _keyPlanner.RecordRemovalsAsync(plan, cancellationToken);
-        await ledger.WriteAsync(leadership.Term, plan, cancellationToken);
+        await _keyPlanner.WriteAsync(plan, call, cancellationToken);
         _missingSince = null;
         if (wasLost)
             PartitionLog.PlanLost(Context.Logger, Context.Election, service.Name, Times.LeaseDuration.TotalSeconds);

@@ -32,7 +32,7 @@ internal sealed record PartitionPlan(
     /// <summary>Why the last call of the key source failed, or null.</summary>
     public string? KeyError { get; init; }
 
-    /// <summary>The times of each key that has any.</summary>
+    /// <summary>The times, the time zone and the pause of each key that has any.</summary>
     public IReadOnlyDictionary<string, KeyListing> Listings { get; init; } =
         ReadOnlyDictionary<string, KeyListing>.Empty;
 
@@ -46,6 +46,12 @@ internal sealed record PartitionPlan(
 
     /// <inheritdoc cref="KeyListing.OwedSince"/>
     public DateTimeOffset? OwedSince { get; init; }
+
+    /// <inheritdoc cref="KeyListing.FirstOwedAt"/>
+    public DateTimeOffset? FirstOwedAt { get; init; }
+
+    /// <inheritdoc cref="KeyListing.OwedUntil"/>
+    public DateTimeOffset? OwedUntil { get; init; }
 
     /// <summary>The application of the node that wrote the plan, or null if that is unknown.</summary>
     public string? Application { get; init; }
@@ -64,11 +70,19 @@ internal sealed record PartitionPlan(
         [.. Enumerable.Range(0, count).Select(index => index.ToString(CultureInfo.InvariantCulture))],
         new Assignment[count]);
 
-    public KeyListing ListingOf(string key) => Listings.GetValueOrDefault(key, KeyListing.None) with
-    {
-        HasTimes = ListedAt is not null,
-        OwedSince = OwedSince,
-    };
+    public KeyListing ListingOf(string key) =>
+        WithOwing(Listings.GetValueOrDefault(key, KeyListing.None) with { HasTimes = ListedAt is not null });
+
+    /// <summary>Adds to a key's listing when the job has owed its occurrences.</summary>
+    public KeyListing WithOwing(KeyListing listing) =>
+        listing with { OwedSince = OwedSince, FirstOwedAt = FirstOwedAt, OwedUntil = OwedUntil };
+
+    /// <summary>Returns the first occurrence after a time, in the job's zone or in that of any key.</summary>
+    public DateTimeOffset? NextOccurrence(JobSchedule cron, DateTimeOffset after) => Listings.Values
+        .Select(listing => listing.TimeZone)
+        .Append(null)
+        .Distinct()
+        .Min(zone => cron.InZone(zone)?.NextAfter(after));
 
     /// <summary>Adds and removes keys. Returns this instance if they are the same.</summary>
     public PartitionPlan WithKeys(IReadOnlySet<string> keys)

@@ -54,6 +54,9 @@ internal static class PlanFormat
         }
     }
 
+    /// <summary>Returns the length of a text as a JSON string, without its quotes.</summary>
+    public static int LengthOf(string text) => JsonEncodedText.Encode(text).EncodedUtf8Bytes.Length;
+
     /// <summary>Whether a later release wrote the plan, in which case it must not be replaced as damaged.</summary>
     public static bool IsNewer(string json) =>
         UntrustedJson.Parse(json, PlanJson.Default.StoredFormat)?.Format > Current;
@@ -120,9 +123,10 @@ internal static class PlanFormat
         return listings;
     }
 
-    private static DateTimeOffset? ReadTime(long[]? times, int slot)
+    /// <summary>Reads a time in Unix milliseconds. Returns null if it is 0, missing or invalid.</summary>
+    public static DateTimeOffset? ReadTime(long[]? times, int index)
     {
-        var time = times?.ElementAtOrDefault(slot) ?? 0;
+        var time = times?.ElementAtOrDefault(index) ?? 0;
         var isValid = time > 0 && time <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
         return isValid ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
     }
@@ -186,5 +190,6 @@ internal sealed record StoredPlan(
     JsonSerializerDefaults.Web, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(StoredFormat))]
 [JsonSerializable(typeof(StoredPlan))]
+[JsonSerializable(typeof(StoredSupplement))]
 [JsonSerializable(typeof(Dictionary<string, DateTimeOffset>))]
 internal sealed partial class PlanJson : JsonSerializerContext;

@@ -22,16 +22,20 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
     private const string OriginKey = "origin";
     private const string ListedKey = "listed";
     private const string RemovedKey = "removed";
+    private const string SupplementKey = "supplement";
     private const string ActiveKey = "active";
 
     private string? _json;
     private string? _origin;
     private string? _removedJson;
+    private string? _supplementJson;
+    private PartitionPlan? _storedPlan;
+    private PlanSupplement? _supplement;
     private DateTimeOffset? _listedAt;
     private DateTimeOffset? _activeAt;
     private bool _isValid;
 
-    /// <summary>The last valid plan. It is kept when the store loses it.</summary>
+    /// <summary>The last valid plan with the last valid supplement. Each is kept when the store loses it.</summary>
     public PartitionPlan? Plan { get; private set; }
 
     /// <summary>
@@ -43,9 +47,13 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
     /// <summary>When a planner last ran, or null if unknown. A plan's version dates its planner's term.</summary>
     public DateTimeOffset? ActiveAt => new[] { _activeAt, FencingToken.TimeOf(Plan?.Version ?? 0) }.Max();
 
-    /// <summary>The removed keys that may have unfinished runs, with the time of their removal.</summary>
-    public IReadOnlyDictionary<string, DateTimeOffset> Removed { get; private set; } =
-        new Dictionary<string, DateTimeOffset>();
+    /// <summary>
+    /// The removed keys that may have unfinished runs. A listing has times only if the key's record may lack them.
+    /// </summary>
+    public IReadOnlyDictionary<string, KeyListing> Removed { get; private set; } = new Dictionary<string, KeyListing>();
+
+    /// <summary>Whether this node has ever read or written a <see cref="PlanSupplement"/>.</summary>
+    public bool KnowsSupplement => _supplement is not null;
 
     /// <summary>Whether the last read found a valid plan and its origin.</summary>
     public bool IsIntact => _isValid && _origin is not null;
@@ -70,12 +78,18 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
         if (json != _json)
         {
             var plan = json is null ? null : PlanFormat.Read(json);
-            (Plan, _isValid) = (plan ?? Plan, plan is not null);
+            _storedPlan = plan ?? _storedPlan;
+            _isValid = plan is not null;
             HasNewerFormat = plan is null && json is not null && PlanFormat.IsNewer(json);
         }
 
+        var supplement = entries.GetValueOrDefault(SupplementKey);
+        var hasChanged = json != _json || supplement != _supplementJson;
+        if (hasChanged)
+            SetSupplement(supplement);
+
         var removed = entries.GetValueOrDefault(RemovedKey);
-        if (removed != _removedJson || json != _json)
+        if (hasChanged || removed != _removedJson)
             SetRemoved(removed);
 
         _listedAt = ParseTime(entries.GetValueOrDefault(ListedKey));
@@ -97,13 +111,27 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
         _activeAt = time;
     }
 
-    /// <summary>Stores <see cref="Removed"/>, which has a separate key in the ledger.</summary>
+    /// <summary>Stores the keys and times of <see cref="Removed"/>. The supplement has the rest.</summary>
     public async Task WriteRemovedAsync(
-        Term term, Dictionary<string, DateTimeOffset> removed, CancellationToken cancellationToken)
+        Term term, Dictionary<string, KeyListing> removed, CancellationToken cancellationToken)
     {
-        var json = JsonSerializer.Serialize(removed, PlanJson.Default.DictionaryStringDateTimeOffset);
+        var times = removed.ToDictionary(entry => entry.Key, entry => entry.Value.RemovedAt!.Value);
+        var json = JsonSerializer.Serialize(times, PlanJson.Default.DictionaryStringDateTimeOffset);
         await ledger.WriteAsync(term, RemovedKey, json, cancellationToken);
         SetRemoved(json);
+    }
+
+    /// <summary>Stores the supplement, unless the store has it.</summary>
+    public async Task WriteSupplementAsync(Term term, PlanSupplement supplement, CancellationToken cancellationToken)
+    {
+        var json = SupplementFormat.Write(supplement);
+        if (json == _supplementJson)
+            return;
+
+        await ledger.WriteAsync(term, SupplementKey, json, cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        SetSupplement(json);
+        SetRemoved(_removedJson);
     }
 
     /// <summary>Writes the plan under a new version, and reads it back.</summary>
@@ -130,12 +158,23 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
             ? JobState.NullIfImplausible(time)
             : null;
 
-    /// <summary>A key that the plan has was listed again, or the plan without it was never written.</summary>
+    private void SetSupplement(string? json)
+    {
+        if (json is not null && json != _supplementJson)
+            _supplement = SupplementFormat.Read(json) ?? _supplement;
+
+        _supplementJson = json;
+        Plan = _storedPlan is null ? null : (_supplement ?? PlanSupplement.Empty).Complete(_storedPlan);
+    }
+
+    /// <summary>A key that the plan has was returned again, or the plan without it was never written.</summary>
     private void SetRemoved(string? json)
     {
         _removedJson = json;
         var stored = json is null ? null : UntrustedJson.Parse(json, PlanJson.Default.DictionaryStringDateTimeOffset);
         var valid = stored?.Where(entry => JobState.NullIfImplausible(entry.Value) is not null) ?? [];
-        Removed = valid.ExceptBy(Plan?.Keys ?? [], entry => entry.Key).ToDictionary();
+        var supplement = _supplement ?? PlanSupplement.Empty;
+        Removed = valid.ExceptBy(Plan?.Keys ?? [], entry => entry.Key)
+            .ToDictionary(entry => entry.Key, entry => supplement.DescribeRemoval(entry.Key, entry.Value));
     }
 }
