@@ -25,7 +25,7 @@ public partial interface ILeaderElection
     /// </para>
     /// <para>
     /// For a partitioned job, the call reads every partition's state, and each retry counts toward
-    /// <c>MaxConcurrentRuns</c>.
+    /// <c>MaxConcurrentRuns</c>. It omits paused keys. To retry one, name it in <see cref="RetryUnfinishedRunsAsync"/>.
     /// </para>
     /// </remarks>
     /// <param name="job">The name of the job.</param>
@@ -54,19 +54,20 @@ public partial interface ILeaderElection
     /// retry by <see cref="RetryJobAsync"/>. If it fails, it is listed in <see cref="JobState.UnfinishedRuns"/>.
     /// </para>
     /// <para>
-    /// For a partitioned job, the call omits the keys that did not exist at the occurrence, unless it names one.
-    /// Restoring a backup of the store can drop or repeat the request.
+    /// For a partitioned job, only the keys that were due at that time in their own time zones run. The call omits
+    /// the keys that are paused or did not exist at the occurrence, unless it names one. Restoring a backup of the
+    /// store can drop or repeat the request.
     /// </para>
     /// </remarks>
     /// <param name="job">The name of the job.</param>
-    /// <param name="scheduledTime">An occurrence of the job's current schedule, in any offset.</param>
+    /// <param name="scheduledTime">An occurrence of the job's or the key's current schedule, in any offset.</param>
     /// <param name="key">The key of the only partition to run, or null for the whole job.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
     /// <exception cref="ArgumentException">
     /// The job or key is unknown, the job has no cron schedule, or the time is not one of its past occurrences.
     /// </exception>
     /// <exception cref="InvalidOperationException">
-    /// The job is disabled, its key source fails, or 100 other occurrences wait.
+    /// The job is disabled, its key source fails, the key's time zone is unknown, or 100 other occurrences wait.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.
@@ -76,7 +77,7 @@ public partial interface ILeaderElection
 
     /// <summary>
     /// Does what <see cref="RunJobAsync"/> does or, with a time, <see cref="RunOccurrenceAsync"/>, and returns the keys
-    /// of a partitioned cron job that it has omitted.
+    /// of a partitioned job that it has omitted.
     /// </summary>
     /// <param name="job">The name of the job.</param>
     /// <param name="scheduledTime">A past occurrence of the job's current schedule, or null to run it now.</param>
@@ -128,7 +129,10 @@ public partial interface ILeaderElection
     /// <param name="job">The name of the job.</param>
     /// <param name="filter">Selects a time range or a key, or is <see cref="RunFilter.All"/>.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <returns>The number of runs that will be retried, which omits spans and removed keys.</returns>
+    /// <returns>
+    /// The number of runs that will be retried. That omits spans, removed keys, occurrences outside their key's times,
+    /// and paused keys unless the filter names one.
+    /// </returns>
     /// <exception cref="ArgumentException">The job or key is unknown, or the range ends before it begins.</exception>
     /// <exception cref="InvalidOperationException">The job is disabled, or 100 other retries wait.</exception>
     /// <exception cref="StoreUnavailableException">

@@ -123,8 +123,8 @@ public partial interface ILeaderElection
     /// </para>
     /// <para>
     /// For a partitioned job, the wait covers each partition, or only those that this process has requested with
-    /// <see cref="RunJobAsync"/> or <see cref="RunPartitionAsync"/>. A skipped partition counts as finished. Such a
-    /// wait throws before the host starts, because no partition runs until then.
+    /// <see cref="RunJobAsync"/> or <see cref="RunPartitionAsync"/>. A skipped partition counts as finished, and a
+    /// paused one does not. Such a wait throws before the host starts, because no partition runs until then.
     /// </para>
     /// <para>
     /// If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it
@@ -222,8 +222,9 @@ public partial interface ILeaderElection
     /// runs only once for both.
     /// </para>
     /// <para>
-    /// For a partitioned cron job, the call also reads every partition's state. If any have not finished the latest
-    /// occurrence, only those run, with its time. A key that did not exist at that occurrence is omitted.
+    /// For a partitioned cron job, the call also reads every partition's state. If any have not finished their latest
+    /// occurrence, only those run, each with its own time. A key that did not exist at its latest occurrence is
+    /// omitted, and so is any key that is paused or has an unknown time zone.
     /// </para>
     /// </remarks>
     /// <param name="job">The name of the job or hosted service.</param>
@@ -239,8 +240,8 @@ public partial interface ILeaderElection
     Task RunJobAsync(string job, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Requests one run of a partitioned job for one key, regardless of its schedule and even if it is paused. Any node
-    /// can call it, and requests for different keys do not replace each other.
+    /// Requests one run of a partitioned job for one key, regardless of its schedule and even if the job or the key is
+    /// paused. Any node can call it, and requests for different keys do not replace each other.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -252,11 +253,12 @@ public partial interface ILeaderElection
     /// </para>
     /// </remarks>
     /// <param name="job">The name of the partitioned job.</param>
-    /// <param name="key">A key that the key source lists or, with a fixed count, an index such as <c>"3"</c>.</param>
+    /// <param name="key">A key that the source returns or, with a fixed count, an index such as <c>"3"</c>.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
     /// <exception cref="ArgumentException">There is no such partitioned job or key.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The job is disabled, its key source fails, or requests for 100 other keys have not started yet.
+    /// The job is disabled, its key source fails, the key's time zone is unknown, or requests for 100 other keys have
+    /// not started yet.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.

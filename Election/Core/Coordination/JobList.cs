@@ -45,8 +45,9 @@ internal sealed class JobList(ElectionContext context, Workload workload)
 
         var recorded = records.Where(each => each.State is not null).Select(each => (each.Partition, each.State!));
         var state = Combine(map, [.. recorded], records.Count(each => !each.Partition.IsRemoved), isService);
-        if (own is not null && state.Schedule.Length == 0)
-            state = state with { Schedule = own.ScheduleText };
+        // The recorded schedule of a partition has its key's time zone.
+        var usesOwnSchedule = own is not null && (state.Schedule.Length == 0 || map.HasTimeZones);
+        state = state with { Schedule = usesOwnSchedule ? own!.ScheduleText : map.DescribeSchedule(state.Schedule) };
 
         var isEnabledHere = own is { Override.IsDisabled: false };
         var isDisabled = !isEnabledHere && commands.DisablingOf(name) is { IsPaused: true };
@@ -64,6 +65,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
         var sample = map.Partitions.Where(partition => !isService || partition.Status == PartitionStatus.Failed)
             .OrderBy(partition => partition.Status != PartitionStatus.Failed)
             .ThenBy(partition => partition.Status != PartitionStatus.Running)
+            .ThenBy(partition => partition.IsPaused)
             .ThenBy(partition => partition.Owner is null)
             .Take(SampleSize)
             .Select(partition => partition.Key)
@@ -85,6 +87,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             Count = statuses.Count,
             Running = statuses.Values.Count(status => status == PartitionStatus.Running),
             Failed = statuses.Values.Count(status => status == PartitionStatus.Failed),
+            Paused = map.Partitions.Count(partition => partition.IsPaused),
             Unowned = map.Partitions.Count(partition => partition.Owner is null),
             Sampled = sampled,
         };
@@ -92,7 +95,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             .Select(each => $"'{UntrustedText.Line(each.Partition.Key)}': {each.State.View.Outcomes.Error}");
         var states = records.ConvertAll(each => each.State);
         var latest = states.MaxBy(state => state.LastRun);
-        var isDone = states.Count > 0 && states.TrueForAll(state => state.Status == LeaderJobStatus.Done);
+        var isDone = states.Count > 0 && states.TrueForAll(IsDone);
         return new()
         {
             Job = map.Service,
@@ -109,14 +112,18 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             LastNode = latest?.LastNode,
             LastDurationMs = latest?.LastDurationMs,
             Runs = all.Sum(each => each.State.Runs),
-            // A key that has ended has no further success.
-            LastSuccess = states.Where(state => !HasEnded(state)).Min(state => state.LastSuccess),
+            // No further success is expected of a key that has ended or is paused.
+            LastSuccess = records.Where(each => !each.Partition.IsPaused && !HasEnded(each.State))
+                .Min(each => each.State.LastSuccess),
             NextRun = states.Min(state => state.NextRun),
             UnfinishedRuns = MergeUnfinished(all.ConvertAll(each => each.State)),
             UnfinishedCount = all.Sum(each => each.State.UnfinishedCount),
             OwedCount = states.Sum(state => state.OwedCount),
         };
     }
+
+    /// <summary>The status for display would be that of a pause.</summary>
+    private static bool IsDone(JobState state) => state.View.Record.State?.Status == LeaderJobStatus.Done;
 
     private static bool HasEnded(JobState state) =>
         state.View.Record.State?.Plan is { Ends: not null, Scheduled: null };
@@ -133,7 +140,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
 
     private static PartitionStatus GetStatus(PartitionState partition, JobState state)
     {
-        if (WorkHealth.HasPartitionFailed(state.View.Outcomes))
+        if (WorkHealth.HasPartitionFailed(state.View.Outcomes) && !partition.IsPaused)
             return PartitionStatus.Failed;
 
         var isRunning = state.Status == LeaderJobStatus.Running && partition.Owner is not null;

@@ -27,6 +27,9 @@ internal sealed record OperatorCommand(string Verb, string Job, string User)
     /// <summary>The occurrence, if <see cref="IsForOccurrence"/>.</summary>
     public DateTimeOffset ScheduledTime { get; init; }
 
+    /// <summary>The local date whose occurrences <see cref="RunOccurrence"/> runs instead, or null.</summary>
+    public DateOnly? Date { get; init; }
+
     /// <summary>The unfinished runs, if <see cref="IsForRange"/>.</summary>
     public RunFilter Filter { get; init; } = RunFilter.All;
 
@@ -110,7 +113,7 @@ internal static class JobCommandDispatcher
     {
         await RefuseMisplacedKeyAsync(jobs, command, limit);
         var prepared = await PrepareAsync(jobs, command, limit);
-        var runs = prepared.Runs with { OmittedKeys = KeyNames.Of(prepared.Selection.OmittedKeys) };
+        var runs = prepared.Runs.WithOmitted(prepared.Selection);
         var result = new DispatchResult(prepared.HasEffect) { Runs = runs };
         if (!prepared.HasEffect && !command.IsIdempotent)
             return result;
@@ -132,6 +135,8 @@ internal static class JobCommandDispatcher
             OperatorCommand.RunPartition => jobs.PreparePartitionRunAsync(job, command.Key!, limit),
             OperatorCommand.Cancel => jobs.PrepareCancelAsync(job, command.User, limit),
             OperatorCommand.Retry => jobs.PrepareRetryAsync(job, time, limit),
+            OperatorCommand.RunOccurrence when command.Date is { } date =>
+                jobs.PrepareBackfillAsync(job, date, command.Key, limit),
             OperatorCommand.RunOccurrence => jobs.PrepareBackfillAsync(job, time, command.Key, limit),
             OperatorCommand.Dismiss => jobs.PrepareDismissalAsync(job, time, command.Key, limit),
             OperatorCommand.RetryRange => jobs.PrepareRangeRetryAsync(job, command.Filter, limit),

@@ -18,8 +18,11 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     public PartitionDefinition? FindOwn(string job) =>
         Workload.Partitions?.Definitions.FirstOrDefault(definition => definition.Name == job);
 
+    /// <summary>Returns the job in this node's build, whether or not it is partitioned, or null.</summary>
+    public WorkDefinition? FindOwnWork(string job) => FindOwn(job)?.Work ?? Workload.Find(job);
+
     /// <summary>Lists the current keys. A node without the key source uses the plan's keys.</summary>
-    public async Task<ListedKeys> ListKeysAsync(string job, CancellationToken cancellationToken)
+    public async Task<ReturnedKeys> ListKeysAsync(string job, CancellationToken cancellationToken)
     {
         var own = FindOwn(job);
         if (own is { Count: > 0 })
@@ -28,7 +31,7 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         var usesPlan = own is null || StoreCapabilities.Of(context.Store).PlansPartitions;
         var plan = usesPlan || own!.TracksListings ? (await ReadMapAsync(job, cancellationToken)).Plan : null;
         if (usesPlan)
-            return plan is null ? ListedKeys.None : new(KeysOf(plan), plan);
+            return plan is null ? ReturnedKeys.None : new(KeysOf(plan), plan);
 
         try
         {
@@ -47,8 +50,8 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     public async Task<IEnumerable<string>> ListDueKeysAsync(string job, CancellationToken cancellationToken)
     {
         var now = (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
-        var listed = await ListKeysAsync(job, cancellationToken);
-        return listed.Keys.Values.Where(key => key.Includes(now)).Select(key => key.Key);
+        var returned = await ListKeysAsync(job, cancellationToken);
+        return returned.Keys.Values.Where(key => key.Includes(now)).Select(key => key.Key);
     }
 
     /// <summary>Reads what a command affects: the job itself, or each of its partitions.</summary>
@@ -78,24 +81,16 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     public async Task<List<ObservedJob>> ObservePartitionsAsync(
         string job, JobCommands commands, CancellationToken cancellationToken)
     {
-        var commandsFor = commands.For(job);
         var map = await ReadMapAsync(job, cancellationToken);
-        var partitions = await map.ReadAllStatesAsync(cancellationToken);
-        return partitions.ConvertAll(each => ObservedJob.Of(each.State, commandsFor(each.Partition.Key)) with
-        {
-            IsAttended = each.Partition.Owner is { } owner && owner.NodeId == each.State?.LastNode,
-            IsRemoved = each.Partition.IsRemoved,
-        });
+        return Observe(map, await map.ReadAllStatesAsync(cancellationToken), commands);
     }
 
-    /// <summary>Returns the requests whose run has started, or whose key is no longer listed.</summary>
-    public async Task<List<RunRequest>> FindServedAsync(
-        string job, RequestQueue stored, IEnumerable<string> keys, CancellationToken cancellationToken)
+    /// <inheritdoc cref="PartitionMap.ReadStatesAsync"/>
+    public async Task<List<ObservedJob>> ObserveWithHistoryAsync(
+        string job, Func<string, bool> selects, JobCommands commands, CancellationToken cancellationToken)
     {
-        var listed = keys.Select(stored.Find).ToHashSet();
-        var partitions = await ReadPartitionsAsync(job, key => stored.Find(key) is not null, cancellationToken);
-        var started = partitions.Select(each => each.State?.View.Record.KeyRequest).ToHashSet();
-        return [.. stored.Requests.Where(request => !listed.Contains(request) || started.Contains(request.Id))];
+        var map = await ReadMapAsync(job, cancellationToken);
+        return Observe(map, await map.ReadStatesAsync(selects, cancellationToken), commands);
     }
 
     /// <summary>Finds a job of this build or, for a node of another build, one that the store lists.</summary>
@@ -127,8 +122,31 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         throw new ArgumentException(message, nameof(job)) { Data = { [UnknownJob] = true } };
     }
 
-    private static Dictionary<string, PartitionKey> KeysOf(PartitionPlan plan) => plan.Keys.OfType<string>()
-        .ToDictionary(key => key, key => new PartitionKey(key, plan.ListingOf(key).Begins, plan.ListingOf(key).Ends));
+    private static Dictionary<string, PartitionKey> KeysOf(PartitionPlan plan) =>
+        plan.Keys.OfType<string>().ToDictionary(key => key, key =>
+        {
+            var listing = plan.ListingOf(key);
+            return new PartitionKey(key, listing.Begins, listing.Ends)
+            {
+                TimeZone = listing.TimeZone,
+                IsPaused = listing.IsPaused,
+            };
+        });
+
+    private static List<ObservedJob> Observe(
+        PartitionMap map, List<(PartitionState Partition, JobState? State)> partitions, JobCommands commands)
+    {
+        var commandsFor = commands.For(map.Service);
+        return partitions.ConvertAll(each =>
+        {
+            var key = each.Partition.Key;
+            return ObservedJob.Of(each.State, commandsFor(key) with { Listing = map.Plan?.ListingOf(key) }) with
+            {
+                IsAttended = each.Partition.Owner is { } owner && owner.NodeId == each.State?.LastNode,
+                IsRemoved = each.Partition.IsRemoved,
+            };
+        });
+    }
 
     /// <summary>Describes the partitioned services and jobs, as far as commands need it.</summary>
     private async Task<IEnumerable<JobState>> GetPartitionedAsync(CancellationToken cancellationToken)
@@ -153,13 +171,6 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
 
         // If this node has the work enabled, the stored flag is outdated.
         return FindOwn(job) is null or { Work.Override.IsDisabled: true };
-    }
-
-    private async Task<List<(PartitionState Partition, JobState? State)>> ReadPartitionsAsync(
-        string job, Func<string, bool> selects, CancellationToken cancellationToken)
-    {
-        var map = await ReadMapAsync(job, cancellationToken);
-        return await map.ReadStatesAsync(selects, cancellationToken);
     }
 
     private Task<PartitionMap> ReadMapAsync(string job, CancellationToken cancellationToken) =>

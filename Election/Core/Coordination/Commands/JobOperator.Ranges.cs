@@ -25,11 +25,10 @@ internal sealed partial class JobOperator
         string job, RunFilter filter, CancellationToken cancellationToken)
     {
         var (observed, _, _) = await ObserveRangeAsync(job, filter, cancellationToken);
-        var (from, through) = GetTimes(filter);
         var now = Now;
-        return observed.Where(each => each.Matches(filter))
-            .OrderBy(each => each.Commands.Key, StringComparer.Ordinal)
-            .SelectMany(each => each.ListUnfinished(from, through, now));
+        return SelectTimes(observed, filter, GetLimits(filter))
+            .OrderBy(each => each.Job.Commands.Key, StringComparer.Ordinal)
+            .SelectMany(each => each.Job.ListUnfinished(each.Times, now));
     }
 
     public async Task<PreparedCommand> PrepareRangeRetryAsync(
@@ -38,12 +37,18 @@ internal sealed partial class JobOperator
         using var detached = CallerContext.Leave();
         var (all, state, earlier) = await ObserveRangeAsync(job, filter, cancellationToken);
         ThrowIfDisabled(state);
-        var (from, through) = GetTimes(filter);
+        var limits = GetLimits(filter);
+        var byPause = SelectTimes(all, filter, limits).ToLookup(each => filter.Key is null && each.Job.IsKeyPaused);
+        var (runs, requests) = Resolve(job, [.. byPause[false]], each => each.Job.ListRetryable(each.Times));
+        // One request for all keys is smaller, because every node reads it with each poll.
+        if (filter is { Key: null, HasDates: false } && !byPause.Contains(true))
+            requests = [RunRequest.For(limits, keys: null)];
+
         var observed = all.FindAll(each => !each.IsRemoved);
-        var matching = all.FindAll(each => each.Matches(filter));
-        var runs = FindRuns(matching, from, through, each => each.IsRemoved ? [] : each.ListRetryable(from, through));
-        return PreparedCommand.Of(
-            runs, () => EnqueueRetryAsync(job, ToRequest(filter, from, through), observed, earlier, cancellationToken));
+        var held = byPause[true].Where(each => each.Job.ListRetryable(each.Times).Any()).Select(each => each.Job);
+        var command =
+            PreparedCommand.Of(runs, () => EnqueueRetriesAsync(job, requests, observed, earlier, cancellationToken));
+        return command with { Selection = OmitPaused(held.DistinctBy(each => each.Commands.Key)) };
     }
 
     public async Task<PreparedCommand> PrepareRangeDismissalAsync(
@@ -51,36 +56,48 @@ internal sealed partial class JobOperator
     {
         using var detached = CallerContext.Leave();
         var (observed, _, earlier) = await ObserveRangeAsync(job, filter, cancellationToken);
-        var (from, through) = GetTimes(filter);
-        var matching = observed.FindAll(each => each.Matches(filter));
-        var listing = matching.FindAll(each => each.ListDismissible(from, through).Any());
-        var request = ToRequest(filter, from, through);
+        var selected = SelectTimes(observed, filter, GetLimits(filter));
+        var (runs, requests) = Resolve(job, selected, each => each.Job.ListDismissible(each.Times));
         return PreparedCommand.Of(
-            FindRuns(matching, from, through, each => each.ListDismissible(from, through)),
-            () => EnqueueDismissalAsync(job, request, listing, observed, earlier, cancellationToken));
+            runs, () => EnqueueDismissalsAsync(job, requests, observed, earlier, cancellationToken));
     }
 
-    private static AffectedRuns FindRuns(
-        List<ObservedJob> jobs,
-        DateTimeOffset from,
-        DateTimeOffset through,
-        Func<ObservedJob, IEnumerable<OccurrenceRange>> listAffected)
+    /// <summary>Returns the runs that a command affects, and a request for the keys that have the same times.</summary>
+    private static (AffectedRuns Runs, List<RunRequest> Requests) Resolve(
+        string job, List<SelectedTimes> selected, Func<SelectedTimes, IEnumerable<OccurrenceRange>> listAffected)
     {
-        var runs = AffectedRuns.Of([.. jobs.SelectMany(listAffected, (job, range) => (job.Commands.Key, range))]);
-        return runs with { Spared = jobs.Sum(job => job.CountUnfinished(from, through)) - runs.Count };
+        var affected = selected
+            .SelectMany(listAffected, (each, range) => (each.Times, Runs: each.Job.Describe(range)))
+            .ToList();
+        var requests = affected.GroupBy(each => each.Times, each => each.Runs.Key)
+            .OrderBy(same => same.Key.From)
+            .Select(same => RunRequest.For(same.Key, DescribeKeys(same.Distinct())))
+            .ToList();
+        ThrowIfTooMany(job, requests.Count);
+        var runs = AffectedRuns.Of(affected.ConvertAll(each => each.Runs));
+        var unfinished = selected.Sum(each => each.Job.CountUnfinished(each.Times));
+        return (runs with { IneligibleCount = unfinished - runs.Count }, requests);
     }
 
-    private static RunRequest ToRequest(RunFilter filter, DateTimeOffset from, DateTimeOffset through) =>
-        new(0, filter.Key is null ? null : DescribeKeys([filter.Key])) { At = from.AddTicks(-1), Through = through };
+    private List<SelectedTimes> SelectTimes(List<ObservedJob> observed, RunFilter filter, TimeRange limits)
+    {
+        var now = Now;
+        var selected =
+            from job in observed
+            where job.Matches(filter)
+            from times in job.ResolveDates(filter, limits, now)
+            select new SelectedTimes(job, times);
+        return [.. selected];
+    }
 
     /// <summary>Starts at a whole second, as occurrences do, and ends now, so that no later run is affected.</summary>
-    private (DateTimeOffset From, DateTimeOffset Through) GetTimes(RunFilter filter)
+    private TimeRange GetLimits(RunFilter filter)
     {
         var now = Now;
         var ticks = Math.Clamp((filter.From ?? Earliest).UtcTicks, Earliest.Ticks, now.AddDays(1).UtcTicks);
         ticks += TimeSpan.TicksPerSecond - 1;
         var from = new DateTimeOffset(ticks - (ticks % TimeSpan.TicksPerSecond), TimeSpan.Zero);
-        return (from, filter.Through < now ? filter.Through.Value.ToUniversalTime() : now);
+        return new(from, filter.Through < now ? filter.Through.Value.ToUniversalTime() : now);
     }
 
     private async Task<(List<ObservedJob> Observed, JobState State, JobCommands Commands)> ObserveRangeAsync(
@@ -95,10 +112,21 @@ internal sealed partial class JobOperator
                 nameof(filter));
         }
 
+        if (filter.FromDate > filter.ThroughDate)
+        {
+            throw new ArgumentException(
+                Invariant($"The range begins on {filter.FromDate:O}, after its end on {filter.ThroughDate:O}. ") +
+                "Swap the dates.",
+                nameof(filter));
+        }
+
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
         var commands = await Store.ReadAsync(cancellationToken);
         var observed = await Jobs.ObserveWithRemovedAsync(state, isPartitioned, commands, cancellationToken);
         ThrowIfUnknownKey(job, filter.Key, observed.Select(each => each.Commands.Key));
         return (observed, state, commands);
     }
+
+    /// <summary>Times of a job or partition that a filter selects.</summary>
+    private sealed record SelectedTimes(ObservedJob Job, TimeRange Times);
 }

@@ -1,5 +1,4 @@
 using AspireElection.Migrations;
-using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -82,7 +81,7 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
 
         var (scope, runs, selection) = isPartitioned
             ? await SelectPartitionsAsync(job, isService, cancellationToken)
-            : new(new(0, Keys: null), AffectedRuns.Of([null], FindRepeatedOccurrence(state)), RunSelection.All);
+            : new(new(0, Keys: null), DescribeRequestedRun(state), RunSelection.All);
         // The request keeps its ID if its writes are repeated, because the first of them may have been served.
         RunRequest? request = null;
         return new(StoreAsync) { Runs = runs, Selection = selection };
@@ -146,14 +145,18 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         if (!isPartitioned || state.Schedule == JobState.ServiceSchedule)
             throw new ArgumentException($"Election '{context.Election}' has no partitioned job '{job}'.", nameof(job));
         ThrowIfDisabled(state);
-        var listed = await Jobs.ListKeysAsync(job, cancellationToken);
-        var keys = listed.Keys.Keys;
-        ThrowIfUnknownKey(job, key, keys);
-        ThrowIfNotBegun(job, listed.Keys[key]);
-        var earlier = (await Store.ReadAsync(cancellationToken)).KeyRequestsOf(job);
-        var served = await Jobs.FindServedAsync(job, earlier, keys, cancellationToken);
+        var keys = (await Jobs.ListKeysAsync(job, cancellationToken)).Keys;
+        ThrowIfUnknownKey(job, key, keys.Keys);
+        var earlier = await Store.ReadAsync(cancellationToken);
+        var queue = earlier.KeyRequestsOf(job);
+        var observed = await Jobs.ObserveWithHistoryAsync(
+            job, each => each == key || queue.Find(each) is not null, earlier, cancellationToken);
+        var target = ListTargets(job, [keys[key]], observed, earlier)[0];
+        ThrowIfUnknownZone(job, target);
+        ThrowIfNotBegun(job, target);
+        var served = FindServed(queue, keys.Keys, observed);
         RunRequest? request = null;
-        return new(StoreAsync) { Runs = AffectedRuns.Of([key], occurrence: null) };
+        return new(StoreAsync) { Runs = AffectedRuns.Of([key]) };
 
         async Task<RunRequest?> StoreAsync()
         {
@@ -203,31 +206,6 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
         }
     }
 
-    public async Task<PreparedCommand> PrepareRetryAsync(
-        string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken)
-    {
-        using var detached = CallerContext.Leave();
-        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
-        var now = Now;
-        if (scheduledTime > now)
-            throw new ArgumentException(
-                $"The time {scheduledTime:u} is in the future. Pass a scheduled time of the job's unfinished runs.",
-                nameof(scheduledTime));
-
-        var earlier = await Store.ReadAsync(cancellationToken);
-        var all = await Jobs.ObserveWithRemovedAsync(state, isPartitioned, earlier, cancellationToken);
-        var observed = all.FindAll(each => !each.IsRemoved);
-        var schedule = FindCronSchedule(job, observed);
-        ThrowIfDisabled(state);
-        var byRetry = all.ToLookup(each => !each.IsRemoved && each.CanRetry(schedule, scheduledTime, now));
-        var runs = AffectedRuns.Of([.. byRetry[true].Select(each => each.Commands.Key)], scheduledTime) with
-        {
-            Spared = byRetry[false].Sum(each => each.FindUnfinished(scheduledTime)?.Count ?? 0),
-        };
-        var retry = new RunRequest(0, Keys: null) { At = scheduledTime };
-        return PreparedCommand.Of(runs, () => EnqueueRetryAsync(job, retry, observed, earlier, cancellationToken));
-    }
-
     /// <summary>Stores what a command has done. It is only for display, so a failure is no error.</summary>
     public async Task TryRecordAsync(string job, CommandSummary summary)
     {
@@ -240,10 +218,6 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
             // The page keeps showing the previous command, with its time.
         }
     }
-
-    /// <summary>Returns the occurrence that a request would run. One during an attempt runs after that.</summary>
-    private DateTimeOffset? FindRepeatedOccurrence(JobState state) =>
-        ObservedJob.Of(state, default) is { IsRunning: false } job ? job.FindUnfinishedOccurrence(Now) : null;
 
     private bool IsServiceRunning(JobState stored)
     {
@@ -259,79 +233,6 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
 
         // A former leader that crashed has left its state at running.
         return stored.LastTerm == controller.LeaderTerm;
-    }
-
-    /// <summary>
-    /// Returns a request without an ID for the partitions that are to run. If some have not finished the latest
-    /// occurrence, the others are left out, because they would repeat its work under another time.
-    /// </summary>
-    private async Task<SelectedRuns> SelectPartitionsAsync(
-        string job, bool isService, CancellationToken cancellationToken)
-    {
-        if (isService)
-            return new(new(0, RunRequest.AllKeys), AffectedRuns.None, RunSelection.All);
-
-        var now = Now;
-        var listed = await Jobs.ListKeysAsync(job, cancellationToken);
-        var own = Jobs.FindOwn(job);
-        List<ObservedJob> observed = [];
-        if (own is not { Work.Schedule: not { IsCron: true } })
-        {
-            var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
-            observed = await Jobs.ObservePartitionsAsync(job, commands, cancellationToken);
-        }
-
-        var schedule = ListCronSchedules(job, observed).FirstOrDefault();
-        var lastDue = observed.Max(each => each.FindLastDueBeforeEdit(now)) ?? schedule?.LatestOccurrence(now);
-        var (keys, selection) = listed.Select(lastDue, observed);
-        var selected = keys.ToHashSet();
-        var unfinished = observed.Where(each => selected.Contains(each.Commands.Key!))
-            .Select(each => (Key: each.Commands.Key!, Time: each.FindUnfinishedOccurrence(now)))
-            .Where(each => each.Time is not null)
-            .ToList();
-        if (unfinished.Count == 0)
-        {
-            var extra = new RunRequest(0, own is { Count: > 0 } ? RunRequest.AllKeys : RunRequest.Describe(keys));
-            return new(extra, AffectedRuns.Of([.. keys], occurrence: null), selection);
-        }
-
-        var runs = AffectedRuns.Of([.. unfinished.Select(each => each.Key)], unfinished.Max(each => each.Time));
-        var repair = new RunRequest(0, RunRequest.Describe(unfinished.Select(each => each.Key))) { IsRepair = true };
-        return new(repair with { At = runs.Last }, runs with { First = unfinished.Min(each => each.Time) }, selection);
-    }
-
-    /// <summary>Returns the job's cron schedule, or null if only the store knows of one.</summary>
-    private JobSchedule? FindCronSchedule(string job, List<ObservedJob> observed)
-    {
-        var own = Jobs.FindOwn(job)?.Work ?? Workload.Find(job);
-        var stored = observed.Select(each => each.Record.State).OfType<JobState>().ToList();
-        if (own?.Schedule is { Expression: not null } cron)
-            return stored.TrueForAll(state => state.Schedule == cron.ToString()) ? cron : null;
-
-        var isUnknown = own is null && stored.Count == 0;
-        if (isUnknown || stored.Exists(state => state.HasCronSchedule))
-            return null;
-
-        throw new ArgumentException(
-            $"'{job}' of election '{context.Election}' has no cron schedule, so it has no occurrence to retry. " +
-            $"Use {nameof(ILeaderElection.RunJobAsync)} instead.",
-            nameof(job));
-    }
-
-    /// <summary>An extra run repeats the key's latest occurrence, so there must be one.</summary>
-    private void ThrowIfNotBegun(string job, PartitionKey key)
-    {
-        if (key.Begins is not { } begins)
-            return;
-
-        var schedule = Jobs.FindOwn(job)?.Work.Schedule;
-        var first = schedule is { IsCron: true } ? schedule.NextAfter(begins.AddTicks(-1)) : begins;
-        if (!(first <= Now) || first >= key.Ends)
-        {
-            throw new InvalidOperationException(
-                $"The key '{UntrustedText.Line(key.Key)}' of the job '{job}' has had no occurrence since it began at " +
-                FormattableString.Invariant($"{begins:u}, so it has nothing to run."));
-        }
     }
 
     private bool IsMigration(string job) =>
@@ -369,7 +270,4 @@ internal sealed partial class JobOperator(ElectionContext context, WorkloadContr
                 .CompletesWithinAsync(RequestTimeout.Max, context.Clock, cancellationToken);
         Workload.Partitions?.Find(job)?.Refresh();
     }
-
-    /// <summary>A run request that has no ID yet, with what it runs and omits.</summary>
-    private sealed record SelectedRuns(RunRequest Scope, AffectedRuns Runs, RunSelection Selection);
 }

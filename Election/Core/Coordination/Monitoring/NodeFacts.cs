@@ -230,19 +230,24 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     {
         var leadership = lease.Candidate.Leadership;
         var current = lease.Slot.FindWorkOf(leadership);
-        var state = lease.Intent == LeaseIntent.Close ? null : (lease.LatestWork as ScheduledJob)?.State;
+        var job = lease.Intent == LeaseIntent.Close ? null : lease.LatestWork as ScheduledJob;
+        var state = job?.State;
         if (lease.RemovedAt is not null)
             return new() { Key = lease.Key, Unfinished = state?.UnfinishedCount ?? 0 };
 
+        // The job applies the end of its key's pause after this node has read it, and records it later still.
+        var applied = job?.Plan.Control ?? JobControlRecord.None;
+        var deadline = state?.View.Deadline?.NotBefore(applied.ResumedAt);
         return new()
         {
             Key = lease.Key,
             IsOwn = current is not null,
+            IsPaused = lease.IsKeyPaused || applied.IsKeyPaused,
             Waiting = lease.Slot.Definition.IsService ? FindPartitionWait(lease, current as SupervisedService) : null,
             Signals = lease.Slot.Signals,
             Outcomes = current?.Outcomes ?? Outcomes.None,
             WriteError = (current as ScheduledJob)?.WriteError,
-            Expectation = state?.View.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
+            Expectation = deadline is null ? null : new(deadline, now, leadership?.Token),
             LastSuccess = state?.LastSuccess,
             Unfinished = state?.UnfinishedCount ?? 0,
         };

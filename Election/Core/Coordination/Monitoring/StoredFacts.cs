@@ -37,12 +37,11 @@ internal static class StoredFacts
     }
 
     /// <summary>Returns the deadlines of the partitions that have no owner to report them as overdue.</summary>
-    public static WorkFacts OfUnowned(PartitionMap map, PartitionScan scan, DateTimeOffset now)
+    public static WorkFacts OfUnowned(PartitionMap map, OutstandingRuns runs, DateTimeOffset now)
     {
         var leases =
             from partition in map.Partitions
-            where partition.Owner is null
-            let deadline = scan.Partitions.GetValueOrDefault(partition.Key)?.Deadline?.NotBefore(map.ResumedAt)
+            let deadline = runs.Partitions.GetValueOrDefault(partition.Key)?.Deadline?.NotBefore(map.ResumedAt)
             where deadline is not null
             select new LeaseFacts { Key = partition.Key, Expectation = new(deadline, now, Term: null) };
         return new(map.Service, WorkKind.ScheduledJob, [.. leases])

@@ -116,7 +116,8 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
                 // The next poll begins with other partitions, so that one which hangs hides no failure.
                 pending.Enqueue(key);
                 reason = "not all of its partitions have succeeded yet";
-                _advice = $"Partition '{UntrustedText.Line(key)}' is one of them: {WaitLog.StatusOf(record.State)}";
+                var status = record.Control.IsKeyPaused ? "its key is paused" : WaitLog.StatusOf(record.State);
+                _advice = $"Partition '{UntrustedText.Line(key)}' is one of them: {status}";
             }
         }
 

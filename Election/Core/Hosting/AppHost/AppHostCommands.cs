@@ -146,6 +146,7 @@ internal sealed class AppHostCommands(IServiceProvider services)
             RunRequest.AllKeys => node.Work.Operator.Jobs.FindOwn(job)?.Count ?? 0,
             var keys => RunRequest.CountOf(keys),
         };
-        return [Ok, $"has requested a run of {job}", $"{result.Request?.Id ?? 0}", $"{runs}"];
+        var omitted = result.Runs.DescribeOmitted() is { } text ? $". {text}" : "";
+        return [Ok, $"has requested a run of {job}{omitted}", $"{result.Request?.Id ?? 0}", $"{runs}"];
     }
 }

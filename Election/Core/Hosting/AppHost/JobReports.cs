@@ -47,9 +47,9 @@ internal sealed class JobReports(Candidate node)
             if (map is null)
                 continue;
 
-            var (report, scan) = await ReadPartitionsAsync(map, definition, stored.Commands, cancellationToken);
+            var (report, runs) = await ReadPartitionsAsync(map, definition, stored.Commands, cancellationToken);
             reports.Add(report);
-            standings.Add(WorkHealth.Assess(StoredFacts.OfUnowned(map, scan, now)));
+            standings.Add(WorkHealth.Assess(StoredFacts.OfUnowned(map, runs, now)));
         }
 
         return new([.. reports.Take(WorkReport.MaxRows)], standings);
@@ -65,26 +65,27 @@ internal sealed class JobReports(Candidate node)
         return map.Nodes.Count == 0 && hasWorkers ? null : map;
     }
 
-    private async Task<(JobReport Report, PartitionScan Scan)> ReadPartitionsAsync(
+    private async Task<(JobReport Report, OutstandingRuns Runs)> ReadPartitionsAsync(
         PartitionMap map, WorkDefinition? own, JobCommands commands, CancellationToken cancellationToken)
     {
         var isService = own?.IsService ?? commands.IsPartitionedService(map.Service) == true;
-        var shown = map.Partitions.MaxBy(each => (each.Status == PartitionStatus.Failed, each.Owner is not null));
+        var shown = map.Partitions.MaxBy(each =>
+            (each.Status == PartitionStatus.Failed, !each.IsPaused, each.Owner is not null));
         var state = shown is null ? null : await map.GetJobStateAsync(shown, cancellationToken);
         var scanner = _scanners.GetOrAdd(map.Service, _ => new(node.Context.Clock));
-        var scan = isService || map.Records is null
-            ? PartitionScan.None
+        var runs = isService || map.Records is null
+            ? OutstandingRuns.None
             : await scanner.ReadNextAsync(map, state, cancellationToken);
 
         var error = state?.View.Outcomes.Error;
-        var report = Describe(map, isService, scan, commands) with
+        var report = Describe(map, isService, runs, commands) with
         {
-            Schedule = isService ? "while owned" : own?.ScheduleText ?? state?.Schedule ?? "",
+            Schedule = isService ? "while owned" : map.DescribeSchedule(own?.ScheduleText ?? state?.Schedule ?? ""),
             LastRun = state?.LastRun,
-            NextRun = isService ? null : state?.NextRun,
+            NextRun = isService ? null : runs.FindNextRun(map, state),
             Error = shown?.Status == PartitionStatus.Failed ? Line($"'{shown.Key}':  {error}") : null,
         };
-        return (report, scan);
+        return (report, runs);
     }
 
     private static JobReport Describe(JobState job)
@@ -121,9 +122,10 @@ internal sealed class JobReports(Candidate node)
             runs == 0 ? null : Invariant($"{runs} {kind} {(runs == 1 ? "run" : "runs")}");
     }
 
-    private static JobReport Describe(PartitionMap map, bool isService, PartitionScan scan, JobCommands stored)
+    private static JobReport Describe(PartitionMap map, bool isService, OutstandingRuns runs, JobCommands stored)
     {
         var (running, failed) = (Count(PartitionStatus.Running), Count(PartitionStatus.Failed));
+        var paused = map.Partitions.Count(partition => partition.IsPaused);
         var isPaused = stored.PauseOf(map.Service)?.IsPaused == true;
         var isDisabled = stored.DisablingOf(map.Service) is { IsPaused: true };
         var status = OverallStatus();
@@ -132,12 +134,13 @@ internal sealed class JobReports(Candidate node)
         // The number of a job's running partitions changes with every run.
         var counts = Invariant($"{map.Partitions.Count} partitions") +
             (isService ? Invariant($", {running} running") : "") +
-            (failed > 0 ? Invariant($", {failed} failed") : "");
+            (failed > 0 ? Invariant($", {failed} failed") : "") +
+            (paused > 0 ? Invariant($", {paused} paused") : "");
         return new(map.Service, $"{status}", Schedule: "", commands)
         {
             IsService = isService,
             Node = owners.Count == 0 ? null : Line(string.Join(", ", owners)),
-            Detail = AppendCounts(counts, scan.Unfinished, scan.Owed),
+            Detail = AppendCounts(counts, runs.Unfinished, runs.Owed),
         };
 
         int Count(PartitionStatus wanted) => map.Partitions.Count(partition => partition.Status == wanted);

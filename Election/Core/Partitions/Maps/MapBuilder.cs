@@ -33,7 +33,12 @@ internal static class MapBuilder
         PartitionState Describe(int slot, int index)
         {
             var (key, planned, holder) = (plan.Keys[slot]!, plan.Assignments[slot], members.HolderOf(slot));
+            var listing = plan.Listings.GetValueOrDefault(key, KeyListing.None);
             var reported = holder?.Report.StateOf(slot);
+            // The owner's report may be older than the pause.
+            if (listing.IsPaused && reported is SlotState.Failed or SlotState.FailedEarlier)
+                reported = SlotState.Owned;
+
             var status = reported switch
             {
                 SlotState.Running => PartitionStatus.Running,
@@ -47,6 +52,8 @@ internal static class MapBuilder
                 OwnerAddress = holder?.Report.Address,
                 Successor = isAsPlanned ? planned.Successor : planned.Owner,
                 IsMoving = isAsPlanned && planned.IsMoving,
+                TimeZone = listing.TimeZone,
+                IsPaused = listing.IsPaused,
                 HasFailedEarlier = reported == SlotState.FailedEarlier,
             };
         }

@@ -68,11 +68,14 @@ public sealed class PartitionMap
 
     internal bool HasFixedCount => _hasFixedCount;
 
+    /// <summary>Whether any key has a time zone, so that one partition's schedule may not be another's.</summary>
+    internal bool HasTimeZones => Partitions.Any(partition => partition.TimeZone is not null);
+
     /// <summary>
     /// Returns the partition that is responsible for a key. With a fixed count, that is the partition to which
     /// <see cref="PartitionHash.IndexOf"/> maps it. With a key source, it is the partition with exactly this key.
     /// </summary>
-    /// <returns>The partition, or null if the key is not listed or there is no plan yet.</returns>
+    /// <returns>The partition, or null if the key source omits the key or there is no plan yet.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="key"/> is null.</exception>
     public PartitionState? Find(string key)
     {
@@ -98,6 +101,12 @@ public sealed class PartitionMap
         ArgumentNullException.ThrowIfNull(partition);
         return Records is null ? null : await Records.ReadAsync(this, partition.Key, cancellationToken);
     }
+
+    /// <summary>Returns the job's schedule for display, given the stored one of any partition.</summary>
+    internal string DescribeSchedule(string stored) =>
+        HasTimeZones && JobSchedule.ParseCron(stored) is { } cron
+            ? $"{cron.Expression} in each key's time zone"
+            : stored;
 
     /// <summary>Lists the partitions, and then the removed keys that may have unfinished runs.</summary>
     internal List<PartitionState> ListWithRemoved()

@@ -29,7 +29,7 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
 
     /// <inheritdoc cref="PartitionMap.GetJobStateAsync"/>
     public async Task<JobState?> ReadAsync(PartitionMap map, string key, CancellationToken cancellationToken) =>
-        ToState(map, await ReadRecordAsync(key, map.HasFixedCount, cancellationToken));
+        ToState(map, key, await ReadRecordAsync(key, map.HasFixedCount, cancellationToken));
 
     public async Task<JobRecord> ReadRecordAsync(string key, bool hasFixedCount, CancellationToken cancellationToken)
     {
@@ -50,7 +50,7 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
         foreach (var batch in keys.Chunk(ReadsPerRound))
         {
             var records = await ReadRoundAsync(batch, map.HasFixedCount, needsHistory, cancellationToken);
-            states.AddRange(records.Select(record => ToState(map, record)));
+            states.AddRange(batch.Zip(records, (key, record) => ToState(map, key, record)));
         }
 
         return [.. states];
@@ -90,7 +90,7 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
         }
     }
 
-    private JobState? ToState(PartitionMap map, JobRecord record)
+    private JobState? ToState(PartitionMap map, string key, JobRecord record)
     {
         var state = record.ForDisplay(service);
         // The record of a service is current only after a failure.
@@ -98,6 +98,14 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
             return null;
 
         var now = (StoreCapabilities.Of(ledger).JobClock ?? clock).GetUtcNow();
-        return (map.IsDisabled ? state : state.WithOwedAt(now)).WithControl(map.IsPaused, isDisabled: false);
+        if (!map.IsDisabled)
+            state = state.WithOwedAt(now);
+
+        // Only an owner records when a key's pause has ended, and no success is missing from before that.
+        if (record.Control.IsKeyPaused)
+            state = state.WithoutDeadline();
+
+        var isKeyPaused = map.Plan?.ListingOf(key).IsPaused == true;
+        return state.WithControl(map.IsPaused || isKeyPaused, isDisabled: false);
     }
 }

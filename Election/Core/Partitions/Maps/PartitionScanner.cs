@@ -1,25 +1,6 @@
-using System.Collections.Immutable;
 using AspireElection.Jobs;
 
 namespace AspireElection.Partitions;
-
-/// <summary>What the record of one partition says about the runs that it has left to do.</summary>
-/// <param name="Unfinished">The <see cref="JobState.UnfinishedCount"/>.</param>
-/// <param name="Owed">The <see cref="JobState.OwedCount"/>.</param>
-/// <param name="Deadline">Null if the partition had an owner, which may have succeeded since the read.</param>
-internal sealed record ScannedPartition(long Unfinished, long Owed, JobDeadline? Deadline);
-
-/// <summary>The partitions that a <see cref="PartitionScanner"/> has read, by key.</summary>
-internal sealed class PartitionScan(ImmutableDictionary<string, ScannedPartition> partitions)
-{
-    public static PartitionScan None { get; } = new(ImmutableDictionary<string, ScannedPartition>.Empty);
-
-    public ImmutableDictionary<string, ScannedPartition> Partitions => partitions;
-
-    public long Unfinished { get; } = partitions.Values.Sum(partition => partition.Unfinished);
-
-    public long Owed { get; } = partitions.Values.Sum(partition => partition.Owed);
-}
 
 /// <summary>
 /// Keeps reading the records of a job's partitions. A round reads only some of them, so a pass over thousands can take
@@ -31,14 +12,13 @@ internal sealed class PartitionScanner(TimeProvider clock)
 
     private int _position;
     private long? _passStartedAt;
-
-    public PartitionScan Scan { get; private set; } = PartitionScan.None;
+    private OutstandingRuns _runs = OutstandingRuns.None;
 
     /// <summary>Continues the pass, or starts the next one if it is due.</summary>
     /// <param name="map">The current map.</param>
     /// <param name="sample">The state of any partition, which has the job's schedule, or null.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    public async Task<PartitionScan> ReadNextAsync(
+    public async Task<OutstandingRuns> ReadNextAsync(
         PartitionMap map, JobState? sample, CancellationToken cancellationToken)
     {
         // Only a cron job leaves runs behind, and an owner reports by itself that its partition is overdue.
@@ -47,18 +27,19 @@ internal sealed class PartitionScanner(TimeProvider clock)
         if (_position == 0)
         {
             if (_passStartedAt is { } at && clock.GetElapsedTime(at) < PassInterval)
-                return Scan;
+                return _runs = _runs.UpdateFor(map);
             _passStartedAt = clock.GetTimestamp();
-            Scan = new(Scan.Partitions.RemoveRange(Scan.Partitions.Keys.Except(all.Select(each => each.Key))));
+            _runs = new(_runs.Partitions.RemoveRange(_runs.Partitions.Keys.Except(all.Select(each => each.Key))));
         }
 
         var round = all.Skip(_position).Take(map.Records!.ReadsPerRound).ToList();
         _position = _position + round.Count < all.Count ? _position + round.Count : 0;
         var states = await map.ReadAsync(round, needsHistory: false, cancellationToken);
         var scanned = states.ToDictionary(each => each.Partition.Key, each => Describe(each.Partition, each.State));
-        return Scan = new(Scan.Partitions.SetItems(scanned));
+        return _runs = new OutstandingRuns(_runs.Partitions.SetItems(scanned)).UpdateFor(map);
     }
 
     private static ScannedPartition Describe(PartitionState partition, JobState? state) => new(
-        state?.UnfinishedCount ?? 0, state?.OwedCount ?? 0, partition.Owner is null ? state?.View.Deadline : null);
+        state?.UnfinishedCount ?? 0, state?.OwedCount ?? 0, partition.IsRemoved ? null : state?.NextRun,
+        state?.View.Deadline);
 }

@@ -16,6 +16,15 @@ public sealed record PartitionState(string Key, int Index, PartitionStatus Statu
     /// <summary>Gets a value indicating whether the partition is being handed to <see cref="Successor"/>.</summary>
     public bool IsMoving { get; init; }
 
+    /// <summary>Gets the key's <see cref="PartitionKey.TimeZone"/>, or null if it has the job's zone.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether the key source has paused the key. <see cref="PartitionMap.IsPaused"/> has the
+    /// pause of the whole service or job.
+    /// </summary>
+    public bool IsPaused { get; init; }
+
     /// <summary>Whether the failure precedes the owner's term, so that it may have happened on another node.</summary>
     internal bool HasFailedEarlier { get; init; }
 

@@ -9,7 +9,7 @@ public enum PartitionStatus
     /// <summary>A node has been chosen, and is waiting for the partition's lease.</summary>
     Assigned,
 
-    /// <summary>A node owns the partition, but its service is starting or paused, or its job is not due.</summary>
+    /// <summary>A node owns the partition, but it is paused, its service is starting, or its job is not due.</summary>
     Owned,
 
     /// <summary>The owner has started the service, or is running the job.</summary>

@@ -41,6 +41,7 @@ internal sealed class PartitionLease
 
     /// <summary>The latest term that was not allowed to run the work, or whose work has ended.</summary>
     private volatile Leadership? _unused;
+    private volatile Func<KeyListing>? _findListing;
     private volatile Exception? _error;
     private volatile ActiveWork? _superseded;
 
@@ -84,6 +85,9 @@ internal sealed class PartitionLease
 
     /// <summary>Whether the record of a removed key shows that nothing is left of it.</summary>
     public bool IsSettledRemoval => Slot.FindWorkOf(Candidate.Leadership) is ScheduledJob { IsSettledRemoval: true };
+
+    /// <summary>Whether the key source has paused the key of a partition that this node has admitted.</summary>
+    public bool IsKeyPaused => _findListing?.Invoke().IsPaused == true;
 
     public CandidateCore Candidate { get; }
 
@@ -198,11 +202,8 @@ internal sealed class PartitionLease
             if (isIdle || Slot.Current is not { } work)
                 return SlotState.Owned;
 
-            var isStoppedByPause = !work.IsRunning && _service.IsPaused;
-            if (isStoppedByPause)
-                return SlotState.Owned;
-
-            if (!WorkHealth.HasPartitionFailed(work.Outcomes))
+            // The planner moves a failed partition, which cannot help one that is paused.
+            if (!WorkHealth.HasPartitionFailed(work.Outcomes) || _service.IsPaused || IsKeyPaused)
                 return work.IsRunning ? SlotState.Running : SlotState.Owned;
 
             // The planner would move a refused partition, and so begin a new term while the other election may live.
@@ -350,6 +351,7 @@ internal sealed class PartitionLease
         try
         {
             Slot.SetYielding(false);
+            _findListing = partition.FindListing;
             _admitted = leadership;
             _local.OnChanged();
             var context = _service.Context;

@@ -52,7 +52,7 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
     /// <summary>The partition's key, or null for the leader.</summary>
     public string? Key { get; init; }
 
-    /// <summary>Lists the retries for this lease. Only that of a range can be limited to a key.</summary>
+    /// <summary>Lists the retries for this lease. One without keys applies to all leases.</summary>
     public IEnumerable<RunRequest> ListRetries()
     {
         var key = Key;
@@ -114,6 +114,10 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
         AllKeys => key is not null,
         _ => key is not null && Keys.Contains(Hash(key), StringComparison.Ordinal),
     };
+
+    /// <summary>Returns a retry or dismissal, without an ID, of all occurrences in a range.</summary>
+    public static RunRequest For(TimeRange times, string? keys) =>
+        new(0, keys) { At = times.From.ToUniversalTime().AddTicks(-1), Through = times.Through.ToUniversalTime() };
 
     /// <summary>Whether a retry or dismissal applies to an occurrence.</summary>
     public bool Covers(DateTimeOffset time) => time >= At && time <= (Through ?? At);

@@ -62,7 +62,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         ($"key-requests/{job}", JsonSerializer.Serialize(requests, JobControlJson.Default.RequestQueue));
 
     public static (string Key, string Value) ToRetriesEntry(string job, RequestQueue retries) =>
-        ($"retries/{job}", JsonSerializer.Serialize(retries, JobControlJson.Default.RequestQueue));
+        ($"retries/{job}", JsonSerializer.Serialize(retries.Pack(), JobControlJson.Default.RequestQueue));
 
     public static (string Key, string Value) ToBackfillsEntry(string job, RequestQueue backfills) =>
         ($"backfills/{job}", JsonSerializer.Serialize(backfills.Pack(), JobControlJson.Default.RequestQueue));

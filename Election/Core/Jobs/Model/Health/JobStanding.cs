@@ -7,7 +7,7 @@ internal sealed record JobStanding(string Job, IReadOnlyList<WorkProblem> Proble
 {
     public bool IsPartitioned { get; init; }
 
-    /// <summary>The last success, or the oldest one among the partitions.</summary>
+    /// <summary>The last success, or the oldest one among the partitions whose keys are not paused.</summary>
     public DateTimeOffset? LastSuccess { get; init; }
 
     /// <summary>See <see cref="JobDeadline.GetOverdue"/>. Null for a service and for migrations.</summary>

@@ -39,6 +39,9 @@ internal sealed record LeaseFacts
     /// <summary>Whether the observer holds the lease, and would not know these facts otherwise.</summary>
     public bool IsOwn { get; init; }
 
+    /// <summary>Whether the key source has paused the partition, so that nothing should be executing for it.</summary>
+    public bool IsPaused { get; init; }
+
     /// <summary>
     /// For how long the work should have been executing, and has not. Null without a leader, and during a backoff or a
     /// wait for a slot.

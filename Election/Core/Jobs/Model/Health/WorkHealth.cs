@@ -19,7 +19,8 @@ internal static class WorkHealth
     public static JobStanding Assess(WorkFacts work)
     {
         // Suspended work should not execute, so it can only have the problem of still doing so.
-        var expected = work.IsSuspended ? [] : work.Leases;
+        var unpaused = work.Leases.Where(lease => !lease.IsPaused).ToList();
+        var expected = work.IsSuspended ? [] : unpaused;
         var failed = expected.Where(lease => HasFailed(work, lease.Outcomes)).ToList();
         var blocked = expected.Where(lease => IsBlocked(work, lease)).ToList();
         var hung = work.Leases.Where(lease => FindIgnoredSignal(lease.Signals) is not null).ToList();
@@ -41,7 +42,7 @@ internal static class WorkHealth
         return new(work.Name, [.. problems.OfType<WorkProblem>()])
         {
             IsPartitioned = work.Placement is not null,
-            LastSuccess = work.Leases.Min(lease => lease.LastSuccess),
+            LastSuccess = unpaused.Min(lease => lease.LastSuccess),
             Overdue = isJob && !work.IsStateUnknown ? overdue : null,
             OverduePartitions = isJob && work.Placement is not null ? late.Count : null,
             Unfinished = isJob && !work.IsStateUnknown ? work.Leases.Sum(lease => lease.Unfinished) : null,

@@ -48,7 +48,7 @@ public sealed record JobState
     }
 
     /// <summary>
-    /// Gets a value indicating whether the job is paused. Its <see cref="Status"/> is still
+    /// Gets a value indicating whether the job, or the key of a partition, is paused. Its <see cref="Status"/> is still
     /// <see cref="LeaderJobStatus.Running"/> until a run in progress has ended.
     /// </summary>
     [JsonIgnore]

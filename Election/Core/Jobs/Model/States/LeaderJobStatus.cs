@@ -21,7 +21,10 @@ public enum LeaderJobStatus
     /// <summary>The leader's build does not have the job.</summary>
     Removed,
 
-    /// <summary>The job was paused with <see cref="ILeaderElection.PauseJobAsync"/>, and is not running.</summary>
+    /// <summary>
+    /// The job was paused with <see cref="ILeaderElection.PauseJobAsync"/>, or the partition with
+    /// <see cref="Partitions.PartitionKey.IsPaused"/>, and is not running.
+    /// </summary>
     Paused,
 
     /// <summary>The leader's configuration disables the job.</summary>

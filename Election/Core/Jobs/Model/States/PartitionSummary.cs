@@ -12,6 +12,9 @@ public sealed class PartitionSummary
     /// <summary>Gets the number of partitions whose last attempt has failed, or that keep failing.</summary>
     public int Failed { get; init; }
 
+    /// <summary>Gets the number of keys that the key source has paused. They never count as failed.</summary>
+    public int Paused { get; init; }
+
     /// <summary>Gets the number of partitions that no node owns at the moment.</summary>
     public int Unowned { get; init; }
 

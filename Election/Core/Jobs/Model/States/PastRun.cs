@@ -59,7 +59,8 @@ public sealed record PastRun
     /// Gets the outcome: <c>done</c>, <c>failed</c>, <c>interrupted</c> (the leader was stopped, killed or
     /// disconnected), <c>stopped</c> (a service that ended with its leadership), <c>canceled</c> (by an operator),
     /// <c>missed</c> (replaced by a later occurrence, or too late for <see cref="JobSchedule.StartWithin"/>) or
-    /// <c>given-up</c> (an edit of the schedule would have repeated a date).
+    /// <c>given-up</c> (an edit of the schedule would have repeated a date, or a job with
+    /// <see cref="JobSchedule.RunEveryOccurrence"/> has skipped the run).
     /// </summary>
     public required string Outcome { get; init; }
 

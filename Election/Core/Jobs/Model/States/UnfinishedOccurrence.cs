@@ -6,7 +6,7 @@ public sealed record UnfinishedOccurrence
     /// <summary>Gets the key of the partition, such as a tenant, or null if the job is not partitioned.</summary>
     public string? Key { get; init; }
 
-    /// <summary>Gets the occurrence, with the offset of the job's time zone.</summary>
+    /// <summary>Gets the occurrence, with the offset of the time zone in which it was due.</summary>
     public required DateTimeOffset ScheduledTime { get; init; }
 
     /// <summary>Gets <c>failed</c>, <c>interrupted</c>, <c>canceled</c> or <c>missed</c>.</summary>
@@ -23,6 +23,11 @@ public sealed record UnfinishedOccurrence
 
     /// <summary>Gets a value indicating whether the key source has removed its key, so that it cannot run.</summary>
     public bool IsKeyRemoved { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether it is before its key's beginning or not before its end, so that it cannot run.
+    /// </summary>
+    public bool IsOutsideKeyTimes { get; init; }
 
     /// <summary>
     /// Gets the first time of a span, or null. A job or partition with more than 64 separate ranges of unfinished runs

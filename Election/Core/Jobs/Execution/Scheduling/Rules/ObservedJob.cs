@@ -21,6 +21,13 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <summary>A leader that lacks the job records no resume, so the later command decides.</summary>
     public bool IsPaused => PauseCommand.Later(Record.Control.Pause, Commands.Pause) is { IsPaused: true };
 
+    /// <summary>Whether the plan has paused the partition's key. Its owner may not have applied that yet.</summary>
+    public bool IsKeyPaused => Commands.Listing?.IsPaused == true;
+
+    /// <summary>Whether the record shows an occurrence that has been due.</summary>
+    public bool HasRecordedOccurrence =>
+        Plan.LastDone is not null || Plan.Current is { IsScheduled: true } || !Record.Backlog.IsEmpty;
+
     /// <summary>Whether a request waits that has neither started nor been canceled.</summary>
     public bool HasWaitingRequest => WaitingRequest is { } request && Commands.Cancel?.Covers(request) != true;
 
@@ -107,7 +114,10 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <param name="now">The current time.</param>
     public bool CanRetry(JobSchedule? schedule, DateTimeOffset time, DateTimeOffset now)
     {
-        if (ListsAny(time, time))
+        if (!KeyTimes.Contains(time))
+            return false;
+
+        if (ListRetryable(new(time, time)).Any())
             return true;
 
         if (Current is { Cause: RunCause.Schedule } current && current.Time == time)
@@ -151,11 +161,12 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     /// <summary>Whether the job or partition may still run a retry that is stored.</summary>
     public bool Awaits(RunRequest retry, DateTimeOffset now)
     {
-        if (retry.Id <= Record.ServedRetry)
+        var isForThisLease = retry.Keys is null || retry.AppliesTo(Commands.Key, existed: false);
+        if (retry.Id <= Record.ServedRetry || !isForThisLease)
             return false;
 
         if (retry.Through is { } through)
-            return Commands.ListRetries().Contains(retry) && ListsAny(retry.At!.Value, through);
+            return ListRetryable(new(retry.At!.Value, through)).Any();
 
         // An attempt in progress may still fail, so it is treated as if its node were gone.
         var unattended = this with { IsAttended = false };
@@ -166,7 +177,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     private bool WillBeClosed(JobSchedule schedule, DateTimeOffset time, DateTimeOffset now)
     {
         var isReplaced = schedule.NextAfter(time) <= now;
-        var isPastWindow = now - time > schedule.StartWindow && !Commands.IsPaused;
+        var isPastWindow = now - time > schedule.StartWindow && !Commands.IsPaused && !Record.Control.IsKeyPaused;
         var wasPaused = Commands.Pause is { IsPaused: false } resume && time > resume.Previous?.At && time < resume.At;
         return isReplaced || isPastWindow || wasPaused;
     }
@@ -220,5 +231,7 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     private bool IsDue(DateTimeOffset time, DateTimeOffset now) =>
         time <= now && !Record.Control.IsDisabled && (!CameDueInPause(time) || Record.Backlog.OwedSince is not null);
 
-    private bool CameDueInPause(DateTimeOffset time) => Commands.Pause is { IsPaused: true } pause && time > pause.At;
+    private bool CameDueInPause(DateTimeOffset time) =>
+        (Commands.Pause is { IsPaused: true } pause && time > pause.At) ||
+        (Record.Control.IsKeyPaused && time > Record.Control.SuspendedAt);
 }
