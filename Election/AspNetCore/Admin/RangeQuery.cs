@@ -18,11 +18,22 @@ internal sealed record RangeQuery(string? From, string? Through, string? Key)
             ? new(query["from"], query["through"], query["key"])
             : null;
 
-    /// <summary>Returns null if a time is invalid.</summary>
+    /// <summary>Returns null if an end of the range is neither a time nor a date.</summary>
     public RunFilter? ToFilter()
     {
-        var (from, through) = (AdminJobCommands.ParseTime(From), AdminJobCommands.ParseTime(Through));
-        var isValid = from is null == From is null && through is null == Through is null;
-        return isValid ? new() { From = from, Through = through, Key = Key } : null;
+        if (!IsValid(From) || !IsValid(Through))
+            return null;
+
+        return new()
+        {
+            From = AdminJobCommands.ParseTime(From),
+            Through = AdminJobCommands.ParseTime(Through),
+            FromDate = AdminJobCommands.ParseDate(From),
+            ThroughDate = AdminJobCommands.ParseDate(Through),
+            Key = Key,
+        };
     }
+
+    private static bool IsValid(string? end) =>
+        end is null || AdminJobCommands.ParseTime(end) is not null || AdminJobCommands.ParseDate(end) is not null;
 }

@@ -65,7 +65,7 @@ internal static class JobDisplay
     {
         var partition = run.Key is null ? "" : $"Partition '{run.Key}': ";
         var result = Invariant($"{run.Outcome} on {replica} after {run.Duration.TotalSeconds:0.###} s");
-        var scheduled = run.ScheduledTime is { } time ? Invariant($", scheduled for {time.UtcDateTime:s}Z") : "";
+        var scheduled = run.ScheduledTime is { } time ? $", scheduled for {Iso(time)}" : "";
         var trace = run.TraceId is null ? "" : $", trace {run.TraceId}";
         var text = run.Text is null ? "" : $": {run.Text}";
         return partition + result + scheduled + trace + text;
@@ -91,6 +91,10 @@ internal static class JobDisplay
         <= MaxNames => $"{string.Join(", ", jobs)} have problems",
         _ => Invariant($"{string.Join(", ", jobs.Take(MaxNames))} and {jobs.Count - MaxNames} more have problems"),
     };
+
+    /// <summary>An occurrence keeps its offset, because its date in UTC may be another one.</summary>
+    private static string Iso(DateTimeOffset time) =>
+        time.Offset == TimeSpan.Zero ? Invariant($"{time:s}Z") : Invariant($"{time:s}{time:zzz}");
 
     private static string? Time(DateTimeOffset? time, string format) =>
         time?.ToLocalTime().ToString(format, CultureInfo.InvariantCulture);

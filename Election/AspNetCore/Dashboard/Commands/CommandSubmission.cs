@@ -33,6 +33,9 @@ internal sealed record CommandSubmission(
     /// <summary>The fields in which an admin enters the ends of a range of unfinished runs.</summary>
     public const string FromField = "from", ThroughField = "through";
 
+    /// <summary>The fields in which a confirmation keeps the dates of a range, beside the times that it adds.</summary>
+    public const string FromDateField = "from-date", ThroughDateField = "through-date";
+
     /// <summary>The field in which a confirmation has the number of runs that it has shown.</summary>
     public const string MaxRunsField = "confirmed";
 
@@ -50,8 +53,7 @@ internal sealed record CommandSubmission(
     public string? Error { get; init; }
 
     /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
-    private string? Subject => Job is null ? null : Kind.Name + Job.Name + RunRequest.Hash(string.Join(
-        '/', RunScope.Format(Runs.Time), RunScope.Format(Runs.From), RunScope.Format(Runs.Through), Runs.Key));
+    private string? Subject => Job is null ? null : Kind.Name + Job.Name + RunRequest.Hash(Runs.Id);
 
     /// <summary>Identifies an unfinished run in a form.</summary>
     public static string IdOf(string job, DateTimeOffset scheduledTime) => $"{job}/{DisplayFormat.Iso(scheduledTime)}";

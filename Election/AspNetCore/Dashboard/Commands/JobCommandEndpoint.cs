@@ -73,11 +73,17 @@ internal static class JobCommandEndpoint
         fields[CommandSubmission.NonceField] = FormNonces.Create();
         fields[CommandSubmission.MaxRunsField] = runs.Count.ToString(CultureInfo.InvariantCulture);
         if (command.Verb == OperatorCommand.RunOccurrence)
-            fields[CommandSubmission.TimeField] = RunScope.Format(command.ScheduledTime);
+        {
+            fields[CommandSubmission.TimeField] =
+                RunScope.Format(command.Date) ?? RunScope.Format(command.ScheduledTime);
+        }
+
         if (command.IsForRange)
         {
             fields[CommandSubmission.FromField] = RunScope.Format(runs.First);
             fields[CommandSubmission.ThroughField] = RunScope.Format(runs.Last);
+            fields[CommandSubmission.FromDateField] = RunScope.Format(command.Filter.FromDate);
+            fields[CommandSubmission.ThroughDateField] = RunScope.Format(command.Filter.ThroughDate);
         }
 
         return fields;

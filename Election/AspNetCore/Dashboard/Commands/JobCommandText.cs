@@ -34,7 +34,7 @@ internal sealed class JobCommandText(JobLine job, DateTimeOffset now)
             Run when runs.Last is not null => "That is the latest occurrence, which has not succeeded.",
             _ => null,
         };
-        return Join(effect, DescribeSpared(verb, runs), DescribeOmitted(runs));
+        return Join(effect, DescribeIneligible(verb, runs), runs.DescribeOmitted());
     }
 
     public string Result(CommandSummary command)
@@ -51,7 +51,7 @@ internal sealed class JobCommandText(JobLine job, DateTimeOffset now)
             Cancel => $"Canceled what {job.Name} was running, waiting to run or reporting as failed.",
             _ => $"{job.Name} received a command of a later release.",
         };
-        return Join(effect, DescribeSpared(verb, runs), DescribeOmitted(runs));
+        return Join(effect, DescribeIneligible(verb, runs), runs.DescribeOmitted());
     }
 
     /// <summary>Returns the <see cref="Result"/> for the user who has just given the command.</summary>
@@ -72,8 +72,8 @@ internal sealed class JobCommandText(JobLine job, DateTimeOffset now)
         if (command.Verb == Cancel)
             return $"{job.Name} is not running or waiting for a retry.";
 
-        return DescribeSpared(command.Verb, result.Runs) ??
-            $"there is no unfinished run of {job.Name}{DescribeSelection(command)}.";
+        var reasons = Join(DescribeIneligible(command.Verb, result.Runs), result.Runs.DescribeOmitted());
+        return reasons.Length > 0 ? reasons : $"there is no unfinished run of {job.Name}{DescribeSelection(command)}.";
     }
 
     private static string Join(params string?[] sentences) => string.Join(' ', sentences.OfType<string>());
@@ -84,20 +84,30 @@ internal sealed class JobCommandText(JobLine job, DateTimeOffset now)
             ? refusal.Message.Replace(new ArgumentException("", name).Message, "", StringComparison.Ordinal)
             : refusal.Message;
 
-    private static string? DescribeSpared(string verb, AffectedRuns runs)
+    private static string? DescribeIneligible(string verb, AffectedRuns runs)
     {
-        if (runs.Spared <= 0)
+        if (runs.IneligibleCount <= 0)
             return null;
 
-        var spared = DisplayFormat.Count(runs.Spared, "unfinished run is", "unfinished runs are");
-        var pronoun = runs.Spared == 1 ? "it" : "them";
+        var ineligible = DisplayFormat.Count(runs.IneligibleCount, "unfinished run is", "unfinished runs are");
+        var pronoun = runs.IneligibleCount == 1 ? "it" : "them";
         return verb is Dismiss or DismissRange
-            ? $"{spared} still being attempted. To dismiss {pronoun}, cancel the run first."
-            : $"{spared} part of a span or of a removed key, so you can only dismiss {pronoun}.";
+            ? $"{ineligible} still being attempted. To dismiss {pronoun}, cancel the run first."
+            : $"{ineligible} part of a span or of a removed key, or outside a key's times, so you can only " +
+                $"dismiss {pronoun}.";
     }
 
-    private static string? DescribeOmitted(AffectedRuns runs) =>
-        runs.OmittedKeys is { } keys ? $"Omitted, because they did not exist at that occurrence: {keys}." : null;
+    /// <summary>A zone that the runs name may be only an offset, which their times have too.</summary>
+    private static TimeZoneInfo FindZone(string id, DateTimeOffset time) =>
+        TimeZoneInfo.TryFindSystemTimeZoneById(id, out var zone) ? zone : OccurrenceZones.OfOffset(time);
+
+    private static string Phrase(string? first, string? last)
+    {
+        if (first is not null && first == last)
+            return $" for {first}";
+
+        return (first is null ? "" : $" from {first}") + (last is null ? "" : $" through {last}");
+    }
 
     private bool IsExtra(string verb, AffectedRuns runs) =>
         verb == Run && runs.Last is null && job.State.HasCronSchedule;
@@ -106,22 +116,34 @@ internal sealed class JobCommandText(JobLine job, DateTimeOffset now)
     private string Describe(string verb, AffectedRuns runs)
     {
         var noun = IsExtra(verb, runs) ? "extra run" : "run";
-        var times = runs.First == runs.Last
-            ? Phrase("for", runs.First)
-            : Phrase("from", runs.First) + Phrase("through", runs.Last);
         var keys = runs.Keys is { } names ? $" ({(names.Count == 1 ? "key" : "keys")} {names})" : "";
-        return $"{DisplayFormat.Count(runs.Count, noun, $"{noun}s")} of {job.Name}{times}{keys}";
+        return $"{DisplayFormat.Count(runs.Count, noun, $"{noun}s")} of {job.Name}{DescribeTimes(runs)}{keys}";
+    }
+
+    private string DescribeTimes(AffectedRuns runs)
+    {
+        if (runs is { FirstLocal: { } first, LastLocal: { } last })
+        {
+            var times = Phrase(JobText.LocalTime(first, now), JobText.LocalTime(last, now));
+            return runs.Keys is { Count: > 1 } ? $"{times} in each key's time zone" : $"{times} local time";
+        }
+
+        var zone = runs is { Zone: { } id, First: { } time } ? FindZone(id, time) : job.Zone;
+        return Phrase(Format(runs.First, zone), Format(runs.Last, zone));
     }
 
     private string DescribeSelection(OperatorCommand command)
     {
         var filter = command.Filter;
-        var times = command.IsForOccurrence
-            ? Phrase("for", command.ScheduledTime)
-            : Phrase("from", filter.From) + Phrase("through", filter.Through);
+        var occurrence = command.IsForOccurrence ? Format(command.ScheduledTime, job.Zone) : null;
+        var times = Phrase(
+            occurrence ?? Format(filter.FromDate) ?? Format(filter.From, job.Zone),
+            occurrence ?? Format(filter.ThroughDate) ?? Format(filter.Through, job.Zone));
         return filter.Key is { } key ? $"{times} (key {UntrustedText.Line(key, MaxKeyLength)})" : times;
     }
 
-    private string Phrase(string word, DateTimeOffset? time) =>
-        time is null ? "" : $" {word} {JobText.Time(time.Value, job.Zone, now)}";
+    private string? Format(DateTimeOffset? time, TimeZoneInfo? zone) =>
+        time is null ? null : JobText.Time(time.Value, zone, now);
+
+    private string? Format(DateOnly? date) => date is null ? null : JobText.Date(date.Value, now);
 }

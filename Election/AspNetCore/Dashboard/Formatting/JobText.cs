@@ -28,16 +28,28 @@ internal static partial class JobText
 
     /// <summary>Formats a time with its date and zone, such as <c>14 Mar 23:55 Europe/Berlin</c>.</summary>
     /// <param name="when">The time.</param>
-    /// <param name="zone">The zone of the job's schedule, or null for UTC.</param>
+    /// <param name="zone">The zone in which to show it, or null for UTC.</param>
     /// <param name="now">The current time. The year is shown only for a distant time.</param>
     public static string Time(DateTimeOffset when, TimeZoneInfo? zone, DateTimeOffset now)
     {
         var local = TimeZoneInfo.ConvertTime(when, zone ?? TimeZoneInfo.Utc);
-        var date = (when - now).Duration() < TimeSpan.FromDays(180) ? "d MMM" : "d MMM yyyy";
-        var time = local.Second == 0 ? "HH:mm" : "HH:mm:ss";
         // In the hour that repeats, the zone's name would be ambiguous.
         var place = zone?.IsAmbiguousTime(when) == true ? Invariant($"UTC{local:zzz}") : zone?.Id ?? "UTC";
-        return $"{local.ToString($"{date} {time}", CultureInfo.InvariantCulture)} {place}";
+        return $"{LocalTime(local.DateTime, now)} {place}";
+    }
+
+    /// <summary>Formats a time without its zone, such as <c>14 Mar 23:55</c>.</summary>
+    public static string LocalTime(DateTime local, DateTimeOffset now)
+    {
+        var time = local.ToString(local.Second == 0 ? "HH:mm" : "HH:mm:ss", CultureInfo.InvariantCulture);
+        return $"{Date(DateOnly.FromDateTime(local), now)} {time}";
+    }
+
+    /// <summary>Formats a date, such as <c>14 Mar</c>. The year is shown only for a distant one.</summary>
+    public static string Date(DateOnly date, DateTimeOffset now)
+    {
+        var days = Math.Abs(date.DayNumber - DateOnly.FromDateTime(now.UtcDateTime).DayNumber);
+        return date.ToString(days < 180 ? "d MMM" : "d MMM yyyy", CultureInfo.InvariantCulture);
     }
 
     /// <summary>Replaces the escaped line breaks and tabs in a stored message with spaces.</summary>

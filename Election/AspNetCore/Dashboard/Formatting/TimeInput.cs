@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard.Formatting;
 
-/// <summary>Parses a time in ISO 8601 or in any format that the pages print.</summary>
+/// <summary>Parses a time or a date in ISO 8601 or in any format that the pages print.</summary>
 internal static partial class TimeInput
 {
     public const int MaxLength = 100;
@@ -17,7 +17,7 @@ internal static partial class TimeInput
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mmK",
     ];
 
-    private static readonly string[] DateFormats = ["d MMM yyyy", "yyyy-MM-dd"];
+    private static readonly string[] DateFormats = ["d MMM yyyy", "d MMMM yyyy", "yyyy-MM-dd"];
 
     /// <summary>Returns null if the text is not a time. Without a zone or an offset, it is UTC.</summary>
     public static DateTimeOffset? Parse(string text, DateTimeOffset now) => Read(text, now)?.Time;
@@ -34,6 +34,19 @@ internal static partial class TimeInput
 
     /// <inheritdoc cref="Input.IsLaterToday"/>
     public static bool IsLaterToday(string text, DateTimeOffset now) => Read(text, now) is { IsLaterToday: true };
+
+    /// <summary>Returns null unless the text is a date without a time, and can mean only one date.</summary>
+    public static DateOnly? ParseUnambiguousDate(string text, DateTimeOffset now)
+    {
+        var today = DateOnly.FromDateTime(now.UtcDateTime);
+        return ParseDate(text, today) is { } date && !MayMeanLastYear(text, date, today) ? date : null;
+    }
+
+    public static bool IsDate(string text, DateTimeOffset now) =>
+        ParseDate(text, DateOnly.FromDateTime(now.UtcDateTime)) is not null;
+
+    private static bool MayMeanLastYear(string text, DateOnly date, DateOnly today) =>
+        ParseFullDate(text) is null && date > today.AddDays(1);
 
     private static Input? Read(string text, DateTimeOffset now)
     {
@@ -71,10 +84,9 @@ internal static partial class TimeInput
             return null;
 
         var hasZone = parts["zone"].Success || parts["offset"].Success;
-        var lacksYear = ParseFullDate(parts["date"].Value) is null;
         return new(Combine(date, time, zone), hasZone, zone.IsAmbiguousTime(date.ToDateTime(time)))
         {
-            MayMeanLastYear = lacksYear && date > today.AddDays(1),
+            MayMeanLastYear = MayMeanLastYear(parts["date"].Value, date, today),
             IsLaterToday = !parts["date"].Success && date < today,
         };
     }

@@ -28,7 +28,7 @@ public sealed record JobLine(string Election, JobState State)
     /// <summary>The schedule, for display. That of a partitioned job is unknown until one has recorded it.</summary>
     public string Schedule => IsPartitioned && IsService ? "while owned" : JobText.Schedule(State.Schedule);
 
-    /// <summary>The time zone of a cron schedule, or null for another schedule or an unknown zone.</summary>
+    /// <summary>The zone of a cron schedule. Null if there is none, it is unknown, or the keys have zones.</summary>
     public TimeZoneInfo? Zone { get; } = JobSchedule.ParseCron(State.Schedule)?.Zone;
 
     /// <summary>For how long the job has been overdue, or null.</summary>
@@ -36,6 +36,9 @@ public sealed record JobLine(string Election, JobState State)
 
     /// <summary>Whether the work has failed or has another problem. Such a line is never collapsed.</summary>
     public bool NeedsAttention { get; private init; }
+
+    /// <summary>Whether it is a cron job of which any key has a time zone.</summary>
+    internal bool HasKeyZones { get; private init; }
 
     /// <summary>Whether a pause holds the work back. That of a removed job has no effect.</summary>
     internal bool IsPaused => State.IsPaused && State.Status != LeaderJobStatus.Removed;
@@ -126,8 +129,9 @@ public sealed record JobLine(string Election, JobState State)
         {
             IsPartitioned = true,
             Map = work.Map,
-            Unfinished = work.Scan.Unfinished,
-            Owed = work.Scan.Owed,
+            HasKeyZones = state.HasCronSchedule && work.Map is { HasTimeZones: true },
+            Unfinished = work.Outstanding.Unfinished,
+            Owed = work.Outstanding.Owed,
             Overdue = overdue,
             HasCandidates = hasCandidates,
             IsUnreadable = work.Error is not null,
@@ -140,12 +144,13 @@ public sealed record JobLine(string Election, JobState State)
     {
         var statuses = work.Map?.Partitions.Select(partition => partition.Status).ToHashSet() ?? [];
         var status = statuses.Contains(PartitionStatus.Running) ? LeaderJobStatus.Running : LeaderJobStatus.Waiting;
+        var schedule = work.Sample?.Schedule ?? "";
         var state = new JobState
         {
             Job = work.Name,
-            Schedule = work.IsService ? JobState.ServiceSchedule : work.Sample?.Schedule ?? "",
+            Schedule = work.IsService ? JobState.ServiceSchedule : work.Map?.DescribeSchedule(schedule) ?? schedule,
             Status = statuses.Contains(PartitionStatus.Failed) ? LeaderJobStatus.Failed : status,
-            NextRun = work.Sample?.NextRun,
+            NextRun = work.Map is null ? null : work.Outstanding.FindNextRun(work.Map, work.Sample),
             View = JobView.None with { Pause = work.Map?.Pause },
         };
         return state.WithControl(work.Map?.IsPaused == true, work.Map?.IsDisabled == true);

@@ -50,7 +50,7 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
             .OrderByDescending(each => each.Run.Started)
             .Take(PastRun.Kept);
         var recorded = partitions.Where(each => each.State is not null)
-            .Select(each => ((string?)each.Partition.Key, each.State!));
+            .Select(each => ((string?)(each.Partition.Key + MarkOf(each.Partition)), each.State!));
         var failures = partitions.Where(each => each.Partition.Status == PartitionStatus.Failed).Take(MaxFailures);
         return new([.. times.Take(MaxTimes).Select(time => Merge([.. time]))], [.. recent.Select(run => Merge([run]))])
         {
@@ -71,16 +71,32 @@ public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<Run
     private static RunRow Merge(List<PartitionRun> runs)
     {
         var first = runs.OrderBy(each => each.Run.Error is null).Take(RunRow.MaxKeys).ToList();
-        return RunRow.Of(first[0].State, first[0].Run) with
+        var rows = first.ConvertAll(each => RunRow.Of(each.State, each.Run));
+        return rows[0] with
         {
-            Keys = first.ConvertAll(each => DescribeKey(each.Partition)),
+            Keys = first.ConvertAll(DescribeKey),
+            OtherZones = [.. rows.Select(row => row.Zone).DistinctBy(zone => zone.Id).Skip(1)],
             PartitionCount = runs.Count,
             Outcomes = [.. runs.CountBy(each => each.Run.Outcome)],
         };
     }
 
-    private static string DescribeKey(PartitionState partition) =>
-        PartitionText.Key(partition, RunRow.MaxKeyLength) + (partition.IsRemoved ? " (removed)" : "");
+    /// <summary>Returns the key, with the reason for which a retry for all keys would not run it.</summary>
+    private static string DescribeKey(PartitionRun run)
+    {
+        var job = ObservedJob.Of(run.State, default);
+        var isOutside = run.Run.ScheduledTime is { } time && !job.KeyTimes.Contains(time) &&
+            job.FindUnfinished(time) is not null;
+        var mark = isOutside && !run.Partition.IsRemoved ? " (outside its times)" : MarkOf(run.Partition);
+        return PartitionText.Key(run.Partition, RunRow.MaxKeyLength) + mark;
+    }
+
+    private static string MarkOf(PartitionState partition) => partition switch
+    {
+        { IsRemoved: true } => " (removed)",
+        { IsPaused: true } => " (paused)",
+        _ => "",
+    };
 
     private sealed record PartitionRun(PartitionState Partition, JobState State, PastRun Run);
 }

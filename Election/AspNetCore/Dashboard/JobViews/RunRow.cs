@@ -35,8 +35,15 @@ public sealed record RunRow(PastRun Run)
 
     internal ErrorSite? Site { get; private init; }
 
+    /// <summary>The time zone in which the run was due.</summary>
+    internal TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
+
+    /// <summary>The other zones in which the row's first keys were due at the same time.</summary>
+    internal IReadOnlyList<TimeZoneInfo> OtherZones { get; init; } = [];
+
     internal static RunRow Of(JobState job, PastRun run) => new(run)
     {
+        Zone = new OccurrenceZones(job.View.Record).Of(run.ScheduledTime ?? run.Started),
         Site = job.View.FindSite(run),
         IsOwed = run.ScheduledTime is { } time && job.View.Record.Backlog is { IsRemoved: false } backlog &&
             backlog.Owed.Contains(time),

@@ -78,7 +78,7 @@ internal static class PartitionLookup
             {
                 var state = await new TimedReader(ReadTimeout)
                     .ReadAsync(timeout => map.GetJobStateAsync(partition, timeout), http.RequestAborted);
-                return Text(note + Line(map, label, partition, JobFailure.Of(state)) + DescribeRuns(state));
+                return Text(note + Line(map, label, partition, JobFailure.Of(state)) + DescribeRuns(partition, state));
             }
             catch (Exception) when (!http.RequestAborted.IsCancellationRequested)
             {
@@ -88,10 +88,13 @@ internal static class PartitionLookup
     }
 
     /// <summary>Returns the lines that explain why a partition has or has not run.</summary>
-    private static string DescribeRuns(JobState? state)
+    private static string DescribeRuns(PartitionState partition, JobState? state)
     {
         if (state is null)
             return "";
+        // The schedule of a partition has its key's zone.
+        var schedule = partition.TimeZone is null ? null : JobSchedule.ParseCron(state.Schedule);
+        var zone = schedule?.Zone ?? TimeZoneInfo.Utc;
         var failure = state.LastRuns.LastOrDefault(run => run.HasFailed);
         var (text, failedAt) =
             state.LastError is null ? (failure?.Error, failure?.Started) : (state.LastError, state.LastRun);
@@ -107,8 +110,10 @@ internal static class PartitionLookup
             ? error
             : $"\nLast success: {Time(state.LastSuccess)}\nNext run: {Time(state.NextRun)}{error}";
 
-        static string Time(DateTimeOffset? time) =>
-            time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture) ?? "none";
+        string Time(DateTimeOffset? time) => time is null
+            ? "none"
+            : FormattableString.Invariant(
+                $"{TimeZoneInfo.ConvertTime(time.Value, zone):yyyy-MM-dd HH:mm:ss} {zone.Id}");
     }
 
     private static string Line(PartitionMap map, string label, PartitionState partition, JobFailure? failure) =>

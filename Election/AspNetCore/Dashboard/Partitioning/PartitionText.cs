@@ -9,6 +9,7 @@ namespace AspireElection.Dashboard.Partitioning;
 internal static class PartitionText
 {
     private const int MaxNodeLength = 135;
+    private const int MaxZoneLength = 64;
 
     public static string Node(PartitionMap map, CandidateId node) =>
         UntrustedText.Line(map.Nodes.LabelOf(node), MaxNodeLength);
@@ -17,6 +18,9 @@ internal static class PartitionText
     public static string Key(PartitionState partition, int maxLength = 200) =>
         UntrustedText.Line(
             string.IsNullOrWhiteSpace(partition.Key) ? $"\"{partition.Key}\"" : partition.Key, maxLength);
+
+    /// <summary>Returns the key's time zone as one line, or null if it has the job's.</summary>
+    public static string? Zone(PartitionState partition) => UntrustedText.Line(partition.TimeZone, MaxZoneLength);
 
     public static string Status(PartitionStatus status) => status switch
     {
@@ -41,23 +45,9 @@ internal static class PartitionText
     /// <param name="failure">Its error, or null if that has not been read.</param>
     public static string State(PartitionMap map, PartitionState partition, JobFailure? failure)
     {
-        var successor = partition.Successor is { } next ? Node(map, next) : null;
-        if (partition.Owner is not { } owner)
-        {
-            return partition.Status == PartitionStatus.Assigned && successor is not null
-                ? $"assigned to {successor}, which is waiting for the lease"
-                : "unassigned";
-        }
-
-        var state = partition.Status switch
-        {
-            PartitionStatus.Owned when map.IsPaused => $"owned by {Node(map, owner)}, paused",
-            PartitionStatus.Owned => $"owned by {Node(map, owner)}, not running",
-            PartitionStatus.Failed when partition.HasFailedEarlier && failure?.Node != owner.NodeId =>
-                $"failed {(failure?.Node is { } node ? $"on {node}" : "earlier")}, now owned by {Node(map, owner)}",
-            _ => $"{Status(partition.Status)} on {Node(map, owner)}",
-        };
-        return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;
+        var pause = partition.IsPaused ? ", paused by the key source" : "";
+        var zone = Zone(partition) is { } id ? $", time zone {id}" : "";
+        return DescribeOwner(map, partition, failure) + pause + zone;
     }
 
     /// <summary>Summarizes a map, for example <c>12 partitions: 8 owned, 8 running, 4 unassigned</c>.</summary>
@@ -67,6 +57,7 @@ internal static class PartitionText
         (int Count, string Label)[] exceptions =
         [
             (Count(PartitionStatus.Failed), "failed"),
+            (all.Count(p => p.IsPaused), "paused"),
             (all.Count(p => p.IsMoving), "moving"),
             (Count(PartitionStatus.Assigned), "waiting for a lease"),
             (Count(PartitionStatus.Unassigned), "unassigned"),
@@ -78,15 +69,38 @@ internal static class PartitionText
         int Count(PartitionStatus status) => all.Count(p => p.Status == status);
     }
 
-    /// <summary>Counts the partitions and the failed ones, for example <c>12 partitions, 1 failed</c>.</summary>
+    /// <summary>Counts all, the failed and the paused partitions: <c>12 partitions, 1 failed</c>.</summary>
     public static string Count(PartitionMap map)
     {
         var all = DisplayFormat.Count(map.Partitions.Count, "partition", "partitions");
         var failed = map.Partitions.Count(partition => partition.Status == PartitionStatus.Failed);
-        return failed == 0 ? all : $"{all}, {failed} failed";
+        var paused = map.Partitions.Count(partition => partition.IsPaused);
+        return all + (failed == 0 ? "" : $", {failed} failed") + (paused == 0 ? "" : $", {paused} paused");
     }
 
     public static string Move(PartitionMap map, PartitionMove move) =>
         $"{DisplayFormat.Count(move.Count, "partition", "partitions")} " +
         $"from {Node(map, move.From)} to {Node(map, move.To)}";
+
+    private static string DescribeOwner(PartitionMap map, PartitionState partition, JobFailure? failure)
+    {
+        var successor = partition.Successor is { } next ? Node(map, next) : null;
+        if (partition.Owner is not { } owner)
+        {
+            return partition.Status == PartitionStatus.Assigned && successor is not null
+                ? $"assigned to {successor}, which is waiting for the lease"
+                : "unassigned";
+        }
+
+        var state = partition.Status switch
+        {
+            PartitionStatus.Owned when partition.IsPaused => $"owned by {Node(map, owner)}",
+            PartitionStatus.Owned when map.IsPaused => $"owned by {Node(map, owner)}, paused",
+            PartitionStatus.Owned => $"owned by {Node(map, owner)}, not running",
+            PartitionStatus.Failed when partition.HasFailedEarlier && failure?.Node != owner.NodeId =>
+                $"failed {(failure?.Node is { } node ? $"on {node}" : "earlier")}, now owned by {Node(map, owner)}",
+            _ => $"{Status(partition.Status)} on {Node(map, owner)}",
+        };
+        return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;
+    }
 }

@@ -26,7 +26,7 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     internal JobState? Sample { get; init; }
 
     /// <summary>The runs that the partitions of a job have left to do.</summary>
-    internal PartitionScan Scan { get; init; } = PartitionScan.None;
+    internal OutstandingRuns Outstanding { get; init; } = OutstandingRuns.None;
 
     /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
     public bool IsRetired => Map is { Nodes.Count: 0 };
@@ -40,7 +40,7 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>Returns for how long a partition without an owner has been overdue, or null.</summary>
     internal TimeSpan? FindOverdue(DateTimeOffset now)
     {
-        var overdue = Map is null ? null : WorkHealth.Assess(StoredFacts.OfUnowned(Map, Scan, now)).Overdue;
+        var overdue = Map is null ? null : WorkHealth.Assess(StoredFacts.OfUnowned(Map, Outstanding, now)).Overdue;
         return overdue > TimeSpan.Zero ? overdue : null;
     }
 

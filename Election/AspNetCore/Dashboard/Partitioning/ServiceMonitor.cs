@@ -34,7 +34,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
             var map = await _reads.ReadAsync(timeout => _reader.ReadAsync(commands, timeout), stopping);
             var failures = await ReadFailuresAsync(map, stopping);
             var sample = await ReadSampleAsync(map, stopping);
-            var scan = await ScanAsync(map, sample, stopping);
+            var outstanding = await ScanAsync(map, sample, stopping);
             Snapshot = Snapshot with
             {
                 Map = map,
@@ -42,7 +42,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                 Error = null,
                 Failures = failures,
                 Sample = sample,
-                Scan = scan,
+                Outstanding = outstanding,
             };
         }
         catch (Exception exception)
@@ -56,10 +56,10 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
 
     private bool IsSlowReadDue(long readAt) => clock.GetElapsedTime(readAt) >= PartitionMonitor.SlowInterval;
 
-    private async Task<PartitionScan> ScanAsync(PartitionMap map, JobState? sample, CancellationToken stopping)
+    private async Task<OutstandingRuns> ScanAsync(PartitionMap map, JobState? sample, CancellationToken stopping)
     {
         if (Snapshot.IsService)
-            return PartitionScan.None;
+            return OutstandingRuns.None;
 
         try
         {
@@ -68,14 +68,15 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
         catch (Exception)
         {
             // The last values of these partitions stay until the next pass.
-            return Snapshot.Scan;
+            return Snapshot.Outstanding.UpdateFor(map);
         }
     }
 
     private async Task<JobState?> ReadSampleAsync(PartitionMap map, CancellationToken stopping)
     {
-        // The next run of a failed partition is its retry, and one without an owner may have no record.
-        var partition = map.Partitions.MinBy(each => (each.Status == PartitionStatus.Failed, each.Owner is null));
+        // A paused partition has no next run, a failed one has its retry, and one without an owner may have no record.
+        var partition =
+            map.Partitions.MinBy(each => (each.IsPaused, each.Status == PartitionStatus.Failed, each.Owner is null));
         var isCurrent = Snapshot.Sample is not null && !IsSlowReadDue(_sampleReadAt);
         if (Snapshot.IsService || partition is null || isCurrent)
             return Snapshot.Sample;
