@@ -46,8 +46,15 @@ internal static partial class JobLog
 
     [LoggerMessage(263, LogLevel.Information,
         "Election '{Election}': job '{Job}' gives up its occurrence at {ScheduledTime:O}, because its schedule was " +
-        "edited and another run has succeeded on the same date")]
+        "edited and the same date already has a run")]
     public static partial void GivenUp(ILogger logger, string election, string job, DateTimeOffset scheduledTime);
+
+    [LoggerMessage(283, LogLevel.Warning,
+        "Election '{Election}': job '{Job}' has listed occurrences that do not run by themselves. {Reason}")]
+    public static partial void OccurrencesListed(ILogger logger, string election, string job, string reason);
+
+    [LoggerMessage(284, LogLevel.Error, "Election '{Election}': job '{Job}' does not run for this key. {Reason}")]
+    public static partial void KeyZoneUnknown(ILogger logger, string election, string job, string reason);
 
     [LoggerMessage(116, LogLevel.Warning,
         "Election '{Election}': the database's types could not be reloaded, so those that a migration has created " +

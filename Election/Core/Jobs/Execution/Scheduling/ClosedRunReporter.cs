@@ -2,13 +2,16 @@ using AspireElection.Telemetry;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Reports the missed, canceled and given-up runs of one job to the log and the metrics.</summary>
+/// <summary>Reports the missed, canceled, given-up and listed runs of one job to the log and the metrics.</summary>
 internal sealed class ClosedRunReporter(JobDefinition job, TermContext term)
 {
     private string Election => term.Context.Main.Election;
 
-    public void Report(IReadOnlyList<ClosedRun> closed, DateTimeOffset now)
+    public void Report(IReadOnlyList<ClosedRun> closed, IReadOnlyList<ListingNotice> notices, DateTimeOffset now)
     {
+        foreach (var notice in notices)
+            JobLog.OccurrencesListed(term.Logger, Election, job.Name, notice.Text);
+
         foreach (var canceled in closed.Where(run => run.Run.State == RunState.Canceled))
         {
             var user = term.Context.Commands.For(job).Cancel?.By ?? "a caller";

@@ -35,11 +35,16 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
             if (isOnlyReplaced)
                 continue;
 
-            var time = ToLocal(run.Time);
+            var time = plan.LocalTimeOf(run);
             _unsaved.Add(new(job.Name, term.Partition?.Key, time, error ?? InterruptionError, attempt.Exception));
         }
 
         AddMisses([.. closed.Where(each => IsListedMiss(each, plan))]);
+        _unsaved.AddRange(plan.Notices.Select(notice =>
+            new RunFailure(job.Name, term.Partition?.Key, notice.Last, notice.Text, Exception: null)
+            {
+                MissedCount = notice.Count,
+            }));
         if (plan.IsRemoved && journal.Plan.Backlog is not { IsRemoved: true } && plan.RemainingCount > 0)
             AddRemoval(plan);
     }
@@ -88,7 +93,7 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
             : Invariant($"{count} occurrences from {first:u} through {last:u}");
         var error = $"{(reports is null ? "The job has" : "One or more partitions have")} missed {missed}. " +
             "Retry or dismiss its unfinished runs.";
-        _unsaved.Add(new(job.Name, Key: null, ToLocal(last), error, Exception: null)
+        _unsaved.Add(new(job.Name, Key: null, last, error, Exception: null)
         {
             MissedCount = count,
             ClaimAsync = reports is null ? null : stopping => reports.TryClaimAsync(first, last, stopping),
@@ -99,14 +104,11 @@ internal sealed class FailedRunReporter(JobDefinition job, TermContext term, Job
     {
         var count = plan.RemainingCount;
         var error = Invariant($"The key source has removed this key, which has unfinished runs: {count}. ") +
-            "List the key again to run them, or dismiss them.";
+            "Return the key again to run them, or dismiss them.";
         var open = plan.Current is { IsOpen: true, Cause: RunCause.Schedule } run ? run.Time : default;
-        var last = plan.Backlog.Unfinished.Ranges.Select(range => range.Last).Append(open).Max();
-        _unsaved.Add(new(job.Name, term.Partition!.Key, ToLocal(last), error, Exception: null) { MissedCount = count });
+        var last = plan.Backlog.Unfinished.Ranges.Select(range => range.ToLocal(range.Last)).Append(open).Max();
+        _unsaved.Add(new(job.Name, term.Partition!.Key, last, error, Exception: null) { MissedCount = count });
     }
-
-    private DateTimeOffset ToLocal(DateTimeOffset time) =>
-        TimeZoneInfo.ConvertTime(time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
 
     /// <summary>An interrupted attempt has no error, but its entry keeps that of the run's first attempt.</summary>
     private string? FindRecordedError(JobRun run)

@@ -18,8 +18,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     private volatile bool _hasTimedOutFirst;
 
     /// <inheritdoc cref="JobContext.ScheduledTime"/>
-    public DateTimeOffset ScheduledTime { get; } =
-        TimeZoneInfo.ConvertTime(run.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
+    public required DateTimeOffset ScheduledTime { get; init; }
 
     /// <inheritdoc cref="AttemptState.RepeatedOccurrence"/>
     public DateTimeOffset? RepeatedOccurrence { get; init; }

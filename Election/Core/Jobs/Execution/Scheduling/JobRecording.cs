@@ -3,7 +3,7 @@ namespace AspireElection.Jobs;
 /// <summary>Applies the events of a job to its record. It has no I/O, clock or lock.</summary>
 internal static class JobRecording
 {
-    private const string GivenUpReason = "The schedule was edited, and another run has succeeded on the same date.";
+    private const string GivenUpReason = "The schedule was edited, and the same date already has a run.";
 
     /// <summary>Records a plan, with the runs that it has closed.</summary>
     public static RecordDraft WithPlan(
@@ -29,6 +29,9 @@ internal static class JobRecording
         // A cancel or a dismissal ends the report of a failure.
         if (plan.FailedRuns == 0 && state.Status is LeaderJobStatus.Failed or LeaderJobStatus.Waiting)
             state = state with { Status = LeaderJobStatus.Waiting, LastError = null };
+
+        if (plan.Obstacle is { } obstacle)
+            state = state with { Status = LeaderJobStatus.Failed, LastError = obstacle };
 
         return draft with { Record = record with { State = state }, Plan = plan };
     }
@@ -65,7 +68,14 @@ internal static class JobRecording
             attempt = attempt with { RequestedAt = draft.State.RequestedAt };
 
         var state = run.IsApart ? draft.State : GetStateAfter(draft, result, attempt);
-        var record = result.Outcome == RunOutcome.Skipped ? draft.Record : draft.Record.WithAttempt(attempt);
+        var record = result.Outcome switch
+        {
+            not RunOutcome.Skipped => draft.Record.WithAttempt(attempt),
+            // Every occurrence of such a job is accounted for, so one that it has declined must leave a trace.
+            _ when draft.Plan.Backlog?.OwedSince is not null =>
+                draft.Record.WithAttempt(attempt with { Outcome = PastRun.GivenUp }),
+            _ => draft.Record,
+        };
         return draft with
         {
             Record = record.WithSite(result.Site) with { State = state with { Progress = null } },

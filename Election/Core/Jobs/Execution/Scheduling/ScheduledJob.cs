@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -24,6 +25,7 @@ internal sealed class ScheduledJob : ActiveWork
     private JobResult? _result;
     private OtherKind? _otherKind;
     private string? _lastError;
+    private volatile string? _zoneError;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
@@ -101,8 +103,8 @@ internal sealed class ScheduledJob : ActiveWork
 
     private Outcomes OwnOutcomes => Plan.Failures.ToOutcomes(_job.Policy) with
     {
-        IsDown = !IsRunning && (Error is not null || HasFailedEarlier),
-        Error = Error ?? (Plan.Failures.FailedRuns > 0 ? _lastError : null),
+        IsDown = !IsRunning && (Error is not null || HasFailedEarlier || _zoneError is not null),
+        Error = _zoneError ?? Error ?? (Plan.Failures.FailedRuns > 0 ? _lastError : null),
     };
 
     /// <inheritdoc cref="JobRules.OnFirstRecorded"/>
@@ -127,10 +129,11 @@ internal sealed class ScheduledJob : ActiveWork
             Plan = JobRules.OnRequested(Plan, RunIds.OfLocalRequest(Term.Leadership.Token, Slot.StartedRuns), now.Wall);
 
         Plan = JobRules.Update(Plan, commands, now);
-        var schedule = _job.Schedule;
+        var schedule = JobRules.InKeyZone(_job.Schedule, commands, Plan.Schedule);
         if (schedule.Within(Plan.Schedule) != Plan.Schedule && !Plan.IsRemoved)
             Plan = JobRules.Update(JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now), commands, now);
 
+        CheckKeyZone(commands.Listing);
         if (Plan.Failures == Plan.Failures.WithoutFailedAttempts())
         {
             Error = null;
@@ -141,8 +144,11 @@ internal sealed class ScheduledJob : ActiveWork
     }
 
     /// <summary>Any run would overwrite an unreadable record, so only an operator can start one.</summary>
-    public JobDecision Decide(Moment now) =>
-        HasUnreadableRecord && !Plan.Requests.IsPending ? default : JobRules.Decide(Plan, now);
+    public JobDecision Decide(Moment now)
+    {
+        var isHeldBack = _zoneError is not null || (HasUnreadableRecord && !Plan.Requests.IsPending);
+        return isHeldBack ? default : JobRules.Decide(Plan, now);
+    }
 
     /// <summary>Records the plan, so that a later leader catches up if there is none when the job is due.</summary>
     public async Task SaveAsync(long nextRunAt)
@@ -217,6 +223,19 @@ internal sealed class ScheduledJob : ActiveWork
     private JobPlan Restore(Commands commands, Moment now) =>
         JobRules.Restore(_history, _job.Schedule, _job.Policy, _position, commands, now);
 
+    /// <summary>In any other zone, a run could be for the wrong date, so none starts.</summary>
+    private void CheckKeyZone(KeyListing? listing)
+    {
+        var zone = listing is { RemovedAt: null } ? listing.TimeZone : null;
+        var error = Plan.Schedule.InZone(zone) is null
+            ? TimeZoneSupport.Detect().ExplainMissing(UntrustedText.Line(zone!))
+            : null;
+        if (error is not null && error != _zoneError)
+            JobLog.KeyZoneUnknown(Term.Logger, Term.Context.Main.Election, Name, error);
+
+        _zoneError = error;
+    }
+
     /// <summary>Returns when the request that the next run serves was made, or null if none waits.</summary>
     private DateTimeOffset? FindRequestTime()
     {
@@ -240,9 +259,8 @@ internal sealed class ScheduledJob : ActiveWork
         var attempt = _attempt = new JobAttempt(_job, Term, run, report)
         {
             OnCanceled = Slot.OnCanceled,
-            RepeatedOccurrence = isExtraRun
-                ? TimeZoneInfo.ConvertTime(JobRules.FindLastDue(Plan, run.Time), Plan.Schedule.Zone!)
-                : null,
+            ScheduledTime = Plan.LocalTimeOf(run),
+            RepeatedOccurrence = isExtraRun ? JobRules.FindLastDue(Plan, run.Time) : null,
         };
         var isRoutine = _job.IsRoutine || (Plan.Schedule.Period is not null && reason != RunReason.Request);
         var call = () => attempt.InvokeAsync(_cancellation);
@@ -284,7 +302,7 @@ internal sealed class ScheduledJob : ActiveWork
 
     private void KeepUnreadableRecord()
     {
-        Plan = Plan with { Closed = [] };
+        Plan = Plan with { Closed = [], Notices = [] };
         if (_hasBegun)
             return;
 
@@ -305,11 +323,13 @@ internal sealed class ScheduledJob : ActiveWork
     private void UpdateJournal()
     {
         var now = Term.Clock.GetUtcNow();
-        var closed = Plan.Closed;
-        Plan = Plan with { Closed = [] };
-        _failures?.OnClosed(closed, Plan);
-        _journal.Update(PlanHealth.Save(Plan, _job, now) with { FirstTerm = _firstTerm }, closed, now);
-        _reporter.Report(closed, now);
+        var plan = JobRules.LimitOwed(Plan);
+        var closed = plan.Closed;
+        Plan = plan with { Closed = [], Notices = [] };
+        _failures?.OnClosed(closed, plan);
+        var saved = PlanHealth.Save(Plan, _job, now) with { FirstTerm = _firstTerm, Obstacle = _zoneError };
+        _journal.Update(saved, closed, now);
+        _reporter.Report(closed, plan.Notices, now);
         var request = Plan.Requests.Known;
         var unstarted = closed.Where(run => run.NeedsEntry && run.Run.State != RunState.GivenUp)
             .GroupBy(each => (each.Run.Outcome, IsRequest: each.Run.Id == RunIds.OfRequest(request)));

@@ -20,9 +20,11 @@ internal sealed record OtherKind(DateTimeOffset ServedBefore, bool HasSameSchedu
             return null;
 
         var recorded = states.OfType<JobState>().Where(state => state.Schedule != JobState.ServiceSchedule).ToList();
-        var hasSameSchedule = recorded.TrueForAll(state => state.Schedule == schedule.ToString());
+        var hasSameSchedule = recorded.TrueForAll(state => HasSameTimes(state, schedule));
         var positions = recorded
-            .Select(state => hasSameSchedule ? FindFirstOpen(state, job.Policy) : state.LastRun?.AddTicks(1))
+            .Select(state => hasSameSchedule
+                ? Translate(FindFirstOpen(state, job.Policy), schedule)
+                : state.LastRun?.AddTicks(1))
             .ToList();
         if (positions.Max() is not { } latest)
             return null;
@@ -31,6 +33,24 @@ internal sealed record OtherKind(DateTimeOffset ServedBefore, bool HasSameSchedu
         var isPartlyServed = hasSameSchedule && earliest < latest;
         return new(latest, hasSameSchedule) { PartlyServedFrom = isPartlyServed ? earliest : null };
     }
+
+    /// <summary>Returns the same progress for a partition whose key may have another zone.</summary>
+    public OtherKind On(JobSchedule schedule) => !HasSameSchedule ? this : this with
+    {
+        ServedBefore = Translate(ServedBefore, schedule) ?? ServedBefore,
+        PartlyServedFrom = Translate(PartlyServedFrom, schedule),
+    };
+
+    private static bool HasSameTimes(JobState state, JobSchedule schedule) =>
+        state.Schedule == schedule.ToString() ||
+        (JobSchedule.ParseCron(state.Schedule)?.Expression == schedule.Expression &&
+            schedule.IsAtMostDaily(DateTimeOffset.UnixEpoch));
+
+    /// <summary>An occurrence of a daily schedule in another zone stands for the one with the same date.</summary>
+    private static DateTimeOffset? Translate(DateTimeOffset? occurrence, JobSchedule schedule) =>
+        occurrence is { } time && !schedule.Unbounded.HasOccurrenceAt(time) && schedule.IsAtMostDaily(time)
+            ? schedule.FirstOnOrAfter(time.Date)
+            : occurrence;
 
     private static DateTimeOffset? FindFirstOpen(JobState state, JobRetry policy)
     {

@@ -98,23 +98,14 @@ internal sealed record Backlog
 
     public Backlog ChangeOwed(Func<OccurrenceRange, OccurrenceRange> change) => With(Listed, Owed.Change(change));
 
+    /// <summary>Joins owed ranges so that they can be stored. A span cannot run, so too many may remain.</summary>
+    public Backlog JoinOwed() => With(Listed, Owed.JoinTo(OccurrenceSet.MaxRanges));
+
     /// <summary>Returns the smallest form that still counts every occurrence.</summary>
     public Backlog Compact() => this with { Listed = Listed.LimitTo(1) };
 
     private bool IsUnfinished(OccurrenceRange owed) => owed.Attempts > 0 || IsRemoved;
 
-    /// <summary>A span cannot run, so the oldest owed ranges are listed if there are too many.</summary>
-    private Backlog With(OccurrenceSet listed, OccurrenceSet owed)
-    {
-        owed = owed.JoinTo(OccurrenceSet.MaxRanges);
-        var excess = owed.Ranges.SkipLast(OccurrenceSet.MaxRanges).ToList();
-        foreach (var range in excess)
-            listed = listed.Add(range with { RepeatAt = null });
-
-        return this with
-        {
-            Listed = listed.LimitTo(OccurrenceSet.MaxRanges),
-            Owed = excess.Count == 0 ? owed : new([.. owed.Ranges.Skip(excess.Count)]),
-        };
-    }
+    private Backlog With(OccurrenceSet listed, OccurrenceSet owed) =>
+        this with { Listed = listed.LimitTo(OccurrenceSet.MaxRanges), Owed = owed };
 }

@@ -4,7 +4,10 @@ namespace AspireElection.Jobs;
 
 /// <summary>Consecutive occurrences of a cron schedule that have not succeeded, and have the same outcome.</summary>
 /// <param name="First">The first occurrence.</param>
-/// <param name="Schedule">The expression with its zone. Null for a span, which has only its ends and a count.</param>
+/// <param name="Schedule">
+/// The expression with its zone. Null for a span, which has only its ends and a count,
+/// and for a single occurrence of a schedule that is no longer known.
+/// </param>
 /// <param name="Outcome">As in <see cref="PastRun.Outcome"/>.</param>
 internal sealed record OccurrenceRange(DateTimeOffset First, string? Schedule, string Outcome)
 {
@@ -43,6 +46,14 @@ internal sealed record OccurrenceRange(DateTimeOffset First, string? Schedule, s
         JobState.NullIfImplausible(First) is not null && JobState.NullIfImplausible(Last) >= First &&
         Outcome is PastRun.Failed or PastRun.Interrupted or PastRun.Missed or PastRun.Canceled;
 
+    /// <summary>Whether an owed range has failed, and waits for the retry policy.</summary>
+    [JsonIgnore]
+    public bool AwaitsRepeat => Attempts > 0 && RepeatAt is not null;
+
+    /// <summary>Whether its schedule is known to be due at most once a day.</summary>
+    [JsonIgnore]
+    public bool IsDaily => Cron?.IsAtMostDaily(First) == true;
+
     private JobSchedule? Cron => JobSchedule.ParseCron(Schedule);
 
     /// <summary>Returns the occurrences in a half-open interval as missed, or null if there is none.</summary>
@@ -54,6 +65,15 @@ internal sealed record OccurrenceRange(DateTimeOffset First, string? Schedule, s
         var last = schedule.LatestDue(first, end - Tick);
         var single = new OccurrenceRange(first, schedule.ToString(), PastRun.Missed);
         return single.From(first, last, more: schedule.CountAfter(first, last));
+    }
+
+    /// <summary>Returns one of its occurrences with the offset of the zone in which it was due.</summary>
+    public DateTimeOffset ToLocal(DateTimeOffset time)
+    {
+        if (Cron?.NextAfter(time - Tick) is { } local && local == time)
+            return local;
+
+        return time == Last ? Last : time.ToOffset(First.Offset);
     }
 
     /// <summary>Returns the part from one time through another, or null. A span cannot be divided.</summary>

@@ -63,6 +63,22 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ScheduleEdit? Edit { get; init => field = value is { IsPlausible: true } ? value : null; }
 
+    /// <inheritdoc cref="JobPlan.LastServed"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? LastServed { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <inheritdoc cref="JobPlan.Continuation"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Continuation? Continuation { get; init => field = value is { IsPlausible: true } ? value : null; }
+
+    /// <inheritdoc cref="JobPlan.Coverage"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public KeyCoverage? Coverage { get; init => field = value is { IsPlausible: true } ? value : null; }
+
+    /// <summary>Why the job cannot start on this node, or null. It is stored as the state's error.</summary>
+    [JsonIgnore]
+    public string? Obstacle { get; init; }
+
     /// <inheritdoc cref="RetryQueue.Served"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ServedRetry { get; init => field = value < JobCommands.MaxOrder ? value : 0; }
@@ -155,7 +171,7 @@ internal sealed record SavedPlan
     {
         get
         {
-            DateTimeOffset?[] starts = [Scheduled, RepeatAt];
+            DateTimeOffset?[] starts = [Scheduled, RepeatAt, Continuation?.PendingAt];
             var due = starts.Min();
             return HeldUntil > due ? HeldUntil : due;
         }

@@ -59,6 +59,9 @@ public sealed record JobSchedule
 
     internal bool IsRunOnce => Version is not null;
 
+    /// <summary>This schedule without a beginning and an end.</summary>
+    internal JobSchedule Unbounded => Begins is null && Ends is null ? this : this with { Begins = null, Ends = null };
+
     private ZonedCron? Times { get; init; }
 
     /// <summary>
@@ -235,7 +238,7 @@ public sealed record JobSchedule
     /// <summary>Returns a cron schedule in a key's time zone, if it has one. Null if that zone is unknown.</summary>
     internal JobSchedule? InZone(string? timeZone)
     {
-        if (timeZone is null || !IsCron)
+        if (timeZone is null || !IsCron || timeZone == Zone!.Id)
             return this;
 
         return TimeZoneInfo.TryFindSystemTimeZoneById(timeZone, out var zone)
@@ -272,8 +275,22 @@ public sealed record JobSchedule
 
     internal bool HasOccurrenceAt(DateTimeOffset time) => NextAfter(time.AddTicks(-1)) == time;
 
-    /// <summary>Returns the date of a time in the zone of a cron schedule.</summary>
-    internal DateTime DateOf(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, Zone!).Date;
+    /// <summary>Whether a time is between the beginning and the end.</summary>
+    internal bool Includes(DateTimeOffset time) => !(time < Begins || time >= Ends);
+
+    /// <summary>Returns a time with the offset of a cron schedule's zone, or in UTC for another schedule.</summary>
+    internal DateTimeOffset ToLocal(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, Zone ?? TimeZoneInfo.Utc);
+
+    /// <summary>Returns the first cron occurrence from a local date on, whatever the beginning and the end.</summary>
+    internal DateTimeOffset? FirstOnOrAfter(DateTime date)
+    {
+        // No zone is a day ahead of UTC.
+        var next = Times!.NextAfter(new DateTimeOffset(date.AddDays(-1).Ticks, TimeSpan.Zero));
+        while (next?.Date < date)
+            next = Times.NextAfter(next.Value);
+
+        return next;
+    }
 
     /// <summary>All dates of a cron schedule have the same times, so any three occurrences show this.</summary>
     internal bool IsAtMostDaily(DateTimeOffset from)

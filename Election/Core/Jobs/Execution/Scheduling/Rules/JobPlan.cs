@@ -35,13 +35,25 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     public DateTimeOffset? LastDone { get; init; }
 
     /// <summary>
-    /// When a cron job's key was first listed, even if it has left and returned since. It is the Unix epoch for a key
+    /// When a cron job's key was first returned, even if it has left and returned since. It is the Unix epoch for a key
     /// of the job's first listing, and null without a key source.
     /// </summary>
     public DateTimeOffset? FirstListedAt { get; init; }
 
     /// <summary>The last edit from one cron schedule to another, or null.</summary>
     public ScheduleEdit? Edit { get; init; }
+
+    /// <summary>The daily occurrence with the latest date that has a run, in the zone in which it was due.</summary>
+    public DateTimeOffset? LastServed { get; init; }
+
+    /// <summary>When an edited daily schedule continues the unfinished run of its first date, or null.</summary>
+    public Continuation? Continuation { get; init; }
+
+    /// <summary>What has passed outside the times of the partition's key. Null without a key source.</summary>
+    public KeyCoverage? Coverage { get; init; }
+
+    /// <inheritdoc cref="Commands.Disabling"/>
+    public PauseCommand? Disabling { get; init; }
 
     /// <summary>When the last attempt of this term started.</summary>
     public DateTimeOffset? BusySince { get; init; }
@@ -51,6 +63,9 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
 
     /// <summary>The runs that have been closed since the plan was last recorded.</summary>
     public IReadOnlyList<ClosedRun> Closed { get; init; } = [];
+
+    /// <summary>What else has been listed since the plan was last recorded.</summary>
+    public IReadOnlyList<ListingNotice> Notices { get; init; } = [];
 
     /// <summary>The run whose attempt is executing, or null.</summary>
     public JobRun? Running => Retries.Running ?? (Current is { State: RunState.Running } ? Current : null);
@@ -68,6 +83,10 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>Whether anything starts without a further command.</summary>
     public bool HasWork =>
         Scheduled is not null || Current is { IsWaiting: true } || Requests.IsPending || !Backlog.Owed.IsEmpty;
+
+    /// <summary>Returns the <see cref="JobContext.ScheduledTime"/>. An occurrence keeps its own offset.</summary>
+    public DateTimeOffset LocalTimeOf(JobRun run) =>
+        Schedule.IsCron && run.Cause != RunCause.Request ? run.Time : Schedule.ToLocal(run.Time);
 
     /// <summary>Whether a run was closed, skipped or dismissed since a plan was saved. Coming due is no move.</summary>
     public bool HasMovedSince(SavedPlan saved) =>

@@ -116,8 +116,13 @@ internal static partial class JobRules
         return MoveSchedule(plan, plan.Schedule.NextAfter(now.Wall), now);
     }
 
-    private static bool IsPastWindow(JobPlan plan, DateTimeOffset occurrence, DateTimeOffset start) =>
-        start - occurrence > plan.Schedule.StartWindow;
+    private static bool IsPastWindow(JobPlan plan, DateTimeOffset occurrence, DateTimeOffset start)
+    {
+        var dueAt = plan.Continuation is { HasBegun: true } moved && moved.Occurrence == occurrence
+            ? moved.At
+            : occurrence;
+        return start - dueAt > plan.Schedule.StartWindow;
+    }
 
     private static JobPlan StayOverdue(JobPlan plan, DateTimeOffset missed) =>
         plan with { Failures = plan.Failures.Expect(missed) with { FirstAttemptUntil = null } };
@@ -181,8 +186,15 @@ internal static partial class JobRules
         return plan with { Backlog = plan.Backlog.List(ToRange(plan, closed)) };
     }
 
-    private static OccurrenceRange ToRange(JobPlan plan, JobRun run) =>
-        new(run.Time, plan.Schedule.IsCron ? plan.Schedule.ToString() : null, run.Outcome) { Attempts = run.Attempts };
+    /// <summary>The run of an earlier schedule must not join this one's ranges, or take its zone.</summary>
+    private static OccurrenceRange ToRange(JobPlan plan, JobRun run)
+    {
+        var own = plan.Schedule.IsCron ? plan.Schedule.Unbounded.NextAfter(run.Time.AddTicks(-1)) : null;
+        var schedule = own?.EqualsExact(run.Time) == true
+            ? plan.Schedule.ToString()
+            : plan.Backlog.Find(run.Time)?.Schedule;
+        return new(run.Time, schedule, run.Outcome) { Attempts = run.Attempts };
+    }
 
     private static JobPlan WithCanceledVersion(JobPlan plan, string version) => plan with
     {

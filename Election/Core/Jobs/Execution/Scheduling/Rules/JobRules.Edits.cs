@@ -1,80 +1,99 @@
 namespace AspireElection.Jobs;
 
-// How an edit of a cron schedule is kept from repeating the work of a date.
+// How one cron schedule takes over from another, without losing the work that was planned.
 internal static partial class JobRules
 {
     /// <summary>Returns the latest cron occurrence up to a time that has really been due.</summary>
-    public static DateTimeOffset FindLastDue(JobPlan plan, DateTimeOffset time) =>
-        FindEditInEffect(plan, time)?.LastDue ?? plan.Schedule.LatestOccurrence(time);
+    public static DateTimeOffset FindLastDue(JobPlan plan, DateTimeOffset time)
+    {
+        if (FindEditInEffect(plan, time) is { } edit)
+            return edit.LastDue;
+
+        // A key may have ended before the edited schedule was due.
+        var latest = plan.Schedule.ToLocal(plan.Schedule.LatestOccurrence(time));
+        return IsDateServed(plan, latest, time) ? plan.LastServed!.Value : latest;
+    }
 
     /// <summary>Returns the last edit if no occurrence of the edited schedule has been due until a time.</summary>
     private static ScheduleEdit? FindEditInEffect(JobPlan plan, DateTimeOffset time) =>
         plan.Edit is { } edit && edit.IsInEffectAt(time) ? edit : null;
 
-    /// <summary>Returns null unless both are cron schedules. Call it while the plan has the previous one.</summary>
-    private static ScheduleEdit? DescribeEdit(JobPlan plan, JobSchedule edited, Moment now)
+    /// <summary>Moves the position to the edited schedule's counterpart of the planned occurrence.</summary>
+    private static JobPlan EditCron(JobPlan plan, JobSchedule edited, Moment now)
     {
-        if (!plan.Schedule.IsCron || !edited.IsCron || edited.NextAfter(now.Wall) is not { } next)
-            return null;
+        plan = NoteServedDates(plan);
+        if (plan.FirstListedAt is not null)
+            plan = RecordGaps(plan, now.Wall);
 
+        if (edited.IsAtMostDaily(now.Wall))
+            plan = ListDenserOccurrences(plan, now);
+
+        var isDue = HasDueOccurrence(plan, now);
+        var planned = FindNextUnhandled(plan);
+        var sameDate = FindOnSameDate(plan.Schedule, edited, planned);
+        var counterpart = sameDate ?? FindNearestPassed(plan, edited.Unbounded, planned, now);
+        if (isDue && sameDate is null && counterpart != planned)
+            plan = CloseOccurrence(plan, planned!.Value, RunState.Missed);
+
+        var next = edited.Unbounded.NextAfter(now.Wall);
+        var first = counterpart < next && !plan.Control.IsDisabled ? counterpart : next;
+        plan = plan with { Schedule = edited, Edit = DescribeEdit(plan, now), Continuation = null };
+        plan = MoveToUnservedDate(plan, first, now);
+        if (plan.Scheduled?.Wall is not { } position || position > now.Wall)
+            return plan;
+
+        // A time that an earlier edit has closed is open again, so no retry may run it as well.
+        if (isDue)
+            return plan with { Backlog = plan.Backlog.Remove(position) };
+
+        plan = MoveSchedule(ForgetClosedRun(CloseWaitingRun(plan)), edited.NextAfter(now.Wall), now);
+        return PassOver(plan, position, now.Wall.AddTicks(1), plan.Control.HasAnyPause);
+    }
+
+    /// <summary>Call it while the plan has the previous schedule. Its first occurrence is set later.</summary>
+    private static ScheduleEdit DescribeEdit(JobPlan plan, Moment now)
+    {
         if (FindEditInEffect(plan, now.Wall) is { } earlier)
-            return earlier with { First = next };
+            return earlier;
 
         // A key that has had no occurrence notes the job's, which lies before its beginning.
-        var previous = HasHadOccurrence(plan, now) ? plan.Schedule : plan.Schedule with { Begins = null, Ends = null };
-        return new(previous.LatestOccurrence(now.Wall), plan.Schedule.IsAtMostDaily(now.Wall), next);
+        var lastDue = HasHadOccurrence(plan, now)
+            ? FindLastDue(plan, now.Wall)
+            : plan.Schedule.Unbounded.LatestOccurrence(now.Wall);
+        return new(lastDue, plan.Schedule.IsAtMostDaily(now.Wall), First: now.Wall);
     }
 
-    /// <summary>Notes that a past occurrence of the edited schedule is due after all.</summary>
-    private static JobPlan BeginEditAt(JobPlan plan, DateTimeOffset first) =>
-        plan.Edit is { } edit ? plan with { Edit = edit with { First = first } } : plan;
-
-    /// <summary>Notes a success, and gives up the other schedule's occurrence on the same date.</summary>
-    private static JobPlan FinishDate(JobPlan plan, JobRun run)
+    /// <summary>Returns the edited time on the date of the planned occurrence, if both schedules are daily.</summary>
+    private static DateTimeOffset? FindOnSameDate(JobSchedule previous, JobSchedule edited, DateTimeOffset? planned)
     {
-        var done = run.Cause == RunCause.Request ? FindLastDue(plan, run.Time) : run.Time;
-        plan = plan with { LastDone = plan.LastDone > done ? plan.LastDone : done };
-        if (plan.Edit is not { } edit)
+        if (planned is not { } time || !previous.IsAtMostDaily(time) || !edited.IsAtMostDaily(time))
+            return null;
+
+        var moved = edited.FirstOnOrAfter(time.Date);
+        return moved?.Date == time.Date ? moved : null;
+    }
+
+    /// <summary>Returns a past occurrence of the edited schedule that stands for the planned one, or null.</summary>
+    private static DateTimeOffset? FindNearestPassed(
+        JobPlan plan, JobSchedule edited, DateTimeOffset? planned, Moment now)
+    {
+        if (!(planned > now.Wall))
+            return FindCatchUp(plan with { Schedule = edited }, now);
+
+        var passed = ScheduleMove.FindPassedOccurrence(plan.Schedule.Unbounded, edited, planned.Value, now.Wall);
+        // In a rolling update, the edited schedule may have been in effect at that time.
+        var isAccounted = passed is { } time && (plan.LastScheduledTime >= time || plan.Backlog.Contains(time));
+        return isAccounted ? null : passed;
+    }
+
+    /// <summary>A job that has become daily would repeat a date's work for each occurrence that it owes.</summary>
+    private static JobPlan ListDenserOccurrences(JobPlan plan, Moment now)
+    {
+        if (!plan.Owes || plan.Schedule.IsAtMostDaily(now.Wall))
             return plan;
 
-        if (done == edit.LastDue && SharesDate(plan, edit.First, done))
-            return GiveUpUnfinished(plan, edit.First);
-
-        var hasReplaced = done >= edit.First && SharesDate(plan, done, edit.LastDue);
-        return hasReplaced && plan.Current?.Time != edit.LastDue ? GiveUpUnfinished(plan, edit.LastDue) : plan;
+        plan = plan.Current is { Cause: RunCause.Schedule } ? CloseWaitingRun(plan) : plan;
+        var denser = plan.Backlog.Owed.Ranges.Where(range => !range.IsDaily);
+        return ListWithNotice(plan, [.. denser], ListingCause.BecameDaily);
     }
-
-    private static JobPlan GiveUpUnfinished(JobPlan plan, DateTimeOffset time)
-    {
-        if (plan.Current is not { Cause: RunCause.Schedule } current || current.Time != time)
-            return plan.Backlog.Contains(time) ? GiveUp(plan, time) : plan;
-
-        return GiveUp(MarkRetryServed(plan), time) with
-        {
-            Current = null,
-            Requests = plan.Requests with { IsInterrupted = false },
-            Failures = FailureState.None,
-        };
-    }
-
-    private static JobPlan GiveUp(JobPlan plan, DateTimeOffset time) =>
-        Close(plan, JobRun.Scheduled(time), RunState.GivenUp);
-
-    /// <summary>Gives up the next occurrence without waiting for it, so that no reader expects it.</summary>
-    private static JobPlan GiveUpRepeatedDate(JobPlan plan, Moment now)
-    {
-        if (plan.Scheduled?.Wall is not { } time || !RepeatsDate(plan, time))
-            return plan;
-
-        var next = plan.Schedule.NextAfter(time);
-        return BeginEditAt(MoveSchedule(GiveUp(plan, time), next, now), next ?? time);
-    }
-
-    /// <summary>Whether a daily job has succeeded on the date of an occurrence, under its previous schedule.</summary>
-    private static bool RepeatsDate(JobPlan plan, DateTimeOffset time) =>
-        plan.LastDone is { } done && done <= plan.Edit?.LastDue && SharesDate(plan, time, done);
-
-    private static bool SharesDate(JobPlan plan, DateTimeOffset time, DateTimeOffset other) =>
-        plan.Edit is { WasDaily: true } && plan.Schedule.DateOf(time) == plan.Schedule.DateOf(other) &&
-        plan.Schedule.IsAtMostDaily(time);
 }

@@ -8,8 +8,8 @@ internal static partial class JobRules
         Update(plan, commands, plan.Scheduled, now);
 
     /// <summary>
-    /// Decides what starts next: a request, an owed occurrence, what is due by the schedule or the retry policy, an
-    /// operator's retry, and last an owed occurrence that has failed. A pause holds back all but an operator's runs.
+    /// Decides what starts next: a request, a catch-up, what is due by the schedule or the retry policy, an operator's
+    /// retry, and last an owed occurrence that has failed. A pause holds back all but an operator's runs.
     /// </summary>
     public static JobDecision Decide(JobPlan plan, Moment now)
     {
@@ -19,9 +19,9 @@ internal static partial class JobRules
         if (plan.Requests.IsPending)
             return new(RunReason.Request, WaitUntil: null);
 
-        var owed = FindNextOwed(plan);
+        var owed = FindNextOwed(plan, now);
         DueTime? owedAt = owed is null ? null : NextOwedStart(plan, owed, now);
-        if (owed is { RepeatAt: null } && now.HasReached(owedAt))
+        if (IsCatchingUp(plan) && now.HasReached(owedAt))
             return new(RunReason.Owed, WaitUntil: null);
 
         var due = plan.Control.IsSuspended ? null : NextAutomaticStart(plan, now);
@@ -34,20 +34,25 @@ internal static partial class JobRules
         if (now.HasReached(owedAt))
             return new(RunReason.Owed, WaitUntil: null);
 
-        if (owedAt is { } repeatAt && (due is null || now.Until(repeatAt) < now.Until(due.Value)))
-            due = repeatAt;
-
-        return new(Run: null, WaitUntil: due ?? NextChangeInSuspension(plan, now));
+        var continuesAt = plan.Continuation?.PendingAt is { } at ? new DueTime(at) : (DueTime?)null;
+        DueTime?[] changes = [due, owedAt, continuesAt, NextChangeInSuspension(plan, now)];
+        return new(Run: null, WaitUntil: changes.Where(time => time is not null).MinBy(time => now.Until(time!.Value)));
     }
 
     /// <summary>Starts an attempt, which is then <see cref="JobPlan.Running"/>.</summary>
     public static JobPlan Start(JobPlan plan, RunReason reason, Moment now)
     {
+        plan = StartAttempt(plan, reason, now);
+        return NoteStartedDate(plan, plan.Running!);
+    }
+
+    private static JobPlan StartAttempt(JobPlan plan, RunReason reason, Moment now)
+    {
         // An occurrence may have come due since the decision.
         plan = Replace(plan, now) with { BusySince = now.Wall };
-        var isPassed = reason is RunReason.Schedule or RunReason.Repeat && FindNextOwed(plan) is { RepeatAt: null };
+        var isPassed = reason is RunReason.Schedule or RunReason.Repeat && IsCatchingUp(plan);
         if (reason == RunReason.Owed || isPassed)
-            return StartOwed(plan);
+            return StartOwed(plan, now);
 
         if (reason == RunReason.Retry && plan.Retries.Waiting[0] is { Through: not null } range)
             plan = plan with { Retries = plan.Retries.Begin(range) };
@@ -116,12 +121,13 @@ internal static partial class JobRules
         if (commands.Listing?.RemovedAt is { } removedAt)
             return UpdateRemoved(plan, commands, removedAt, now);
 
-        plan = ApplyListing(plan, commands.Listing, now);
+        plan = ApplyKeyTimes(plan, commands.Listing, now);
         plan = CorrectForClock(plan, now);
-        plan = GiveUpRepeatedDate(plan, now);
+        plan = SkipServedDate(plan, now);
         plan = ApplyControl(plan, commands, now);
         plan = SkipDisabled(plan, now);
         plan = ListPausedOccurrences(plan, commands, now);
+        plan = ContinueAtNewTime(plan, now);
         plan = ReceiveRequests(plan, commands, now);
         if (commands.Cancel is { } cancel)
             plan = CancelOwed(Cancel(plan, cancel, storedPosition, now), cancel, commands.Key);

@@ -1,38 +1,14 @@
 namespace AspireElection.Jobs;
 
-// How the listings of a key source begin and end the occurrences of a partition.
+// How a key source adds and removes a partition, and gives it a time zone.
 internal static partial class JobRules
 {
-    /// <summary>Limits the schedule to the key's times, and begins it for a key that is new or was extended.</summary>
-    private static JobPlan ApplyListing(JobPlan plan, KeyListing? listing, Moment now)
-    {
-        if (listing is not { HasTimes: true } || !plan.Schedule.IsCron)
-            return plan;
-
-        var schedule = plan.Schedule with { Begins = listing.Begins, Ends = listing.Ends };
-        var isChanged = schedule != plan.Schedule;
-        if (!isChanged && plan.Scheduled is not null)
-            return plan;
-
-        var after = plan.Scheduled?.Wall.AddTicks(-1) ?? FindLastAbsence(plan, listing, now);
-        // The position of a key that has not begun is at its beginning, which may have moved to an earlier time.
-        var hasBegun = plan is not { LastScheduledTime: null, LastDone: null, Current: null, Backlog.IsEmpty: true };
-        if (!hasBegun && listing.AbsentAt < after)
-            after = listing.AbsentAt.Value;
-
-        plan = MoveSchedule(plan with { Schedule = schedule }, schedule.NextAfter(after), now);
-        return isChanged ? DropOutsideLifetime(plan) : plan;
-    }
-
-    /// <summary>Returns until when a partition without a schedule position surely had no occurrence.</summary>
-    private static DateTimeOffset FindLastAbsence(JobPlan plan, KeyListing listing, Moment now)
-    {
-        if (listing.AbsentAt is not { } absentAt || absentAt > now.Wall)
-            return now.Wall;
-
-        DateTimeOffset?[] times = [absentAt, plan.Schedule.Ends?.AddTicks(-1), plan.LastScheduledTime];
-        return times.Max()!.Value;
-    }
+    /// <summary>Returns a job's schedule in the zone of a partition's key. An unknown zone changes nothing.</summary>
+    /// <param name="schedule">The job's schedule.</param>
+    /// <param name="commands">The commands with the key's listing.</param>
+    /// <param name="current">The schedule that the partition has had so far, or null.</param>
+    public static JobSchedule InKeyZone(JobSchedule schedule, Commands commands, JobSchedule? current) =>
+        schedule.InZone(commands.Listing?.TimeZone) ?? schedule.InZone(current?.Zone?.Id) ?? schedule;
 
     /// <summary>An extra run repeats the key's latest occurrence, so there must be one.</summary>
     private static bool HasHadOccurrence(JobPlan plan, Moment now)
@@ -45,46 +21,16 @@ internal static partial class JobRules
             : plan.Schedule.NextAfter(begins.AddTicks(-1)) <= now.Wall;
     }
 
-    private static JobPlan DropOutsideLifetime(JobPlan plan)
-    {
-        var (begins, ends) = (plan.Schedule.Begins, plan.Schedule.Ends);
-        if (plan.Current is { Cause: RunCause.Schedule } run && (run.Time < begins || run.Time >= ends))
-        {
-            plan = MarkRetryServed(plan) with { Current = null, Failures = FailureState.None };
-            plan = plan with { Requests = plan.Requests with { IsInterrupted = false } };
-        }
-
-        var backlog = begins is null ? plan.Backlog : plan.Backlog.Remove(default, begins.Value.AddTicks(-1));
-        return plan with { Backlog = ends is null ? backlog : backlog.Remove(ends.Value, DateTimeOffset.MaxValue) };
-    }
-
     /// <summary>
     /// Lists what has come due while the key may not have existed. A key with a beginning has existed since the last
-    /// listing without it. A periodic job runs as for a new key.
+    /// call without it. A periodic job runs as for a new key.
     /// </summary>
-    private static JobPlan PassOverUnlisted(JobPlan plan, Commands commands, Moment now)
+    private static JobPlan PassOverUnlisted(JobPlan plan, KeyListing? listing, Moment now)
     {
-        if (commands.Listing is not { ListedSince: { } listedSince } listing ||
-            listedSince - now.Wall > Moment.MaxClockSkew)
-        {
+        if (listing?.ListedSince is not { } listedSince || listedSince - now.Wall > Moment.MaxClockSkew)
             return plan;
-        }
 
         var listedAt = listedSince < now.Wall ? listedSince : now.Wall;
-        // No node lists the keys of a job that is disabled, and nothing that comes due meanwhile is expected.
-        if (plan.Schedule.IsCron && commands.Disabling is { IsPaused: false, Previous.At: var disabledAt } enabling &&
-            disabledAt < listedAt && enabling.At <= now.Wall + Moment.MaxClockSkew)
-        {
-            plan = PassOverUnlisted(plan, listing, disabledAt, now);
-            if (plan.Scheduled?.Wall <= enabling.At)
-                plan = MoveSchedule(plan, plan.Schedule.NextAfter(enabling.At), now);
-        }
-
-        return PassOverUnlisted(plan, listing, listedAt, now);
-    }
-
-    private static JobPlan PassOverUnlisted(JobPlan plan, KeyListing listing, DateTimeOffset listedAt, Moment now)
-    {
         var end = listing.Begins is not null && listing.AbsentAt < listedAt ? listing.AbsentAt.Value : listedAt;
         if (!plan.Schedule.IsRunOnce && plan.Scheduled?.Wall is { } first && first < end)
         {

@@ -6,8 +6,8 @@ internal static partial class JobRules
     /// <summary>Moves the schedule position past the occurrences that the other kind has served.</summary>
     public static JobPlan OnKindChanged(JobPlan plan, OtherKind? other, Moment now)
     {
-        var isBehind = plan.Schedule.IsCron && plan.Scheduled?.Wall < other?.ServedBefore;
-        if (!isBehind)
+        other = plan.Schedule.IsCron ? other?.On(plan.Schedule) : null;
+        if (!(plan.Scheduled?.Wall < other?.ServedBefore))
             return plan;
 
         var next = plan.Schedule.NextAfter(other!.ServedBefore.AddTicks(-1));

@@ -28,9 +28,19 @@ internal static partial class JobRules
 
         var progress = plan.Retries.Range?.Id == retry.Id ? plan.Retries.Range : null;
         var from = (progress?.Through ?? retry.At!.Value).AddTicks(1);
+        from = plan.Schedule.Begins > from ? plan.Schedule.Begins.Value : from;
         var current = plan.Current is { Cause: RunCause.Schedule } run ? run.Time : (DateTimeOffset?)null;
         var isCurrentInRange = current >= from && current <= through;
         return plan.Backlog.Unfinished.FindFirst(from, through) ?? (isCurrentInRange ? current : null);
+    }
+
+    /// <summary>Returns the time of a backfill with the offset under which it was due.</summary>
+    private static DateTimeOffset FindLocalTime(JobPlan plan, DateTimeOffset time)
+    {
+        if (plan.Edit?.LastDue == time)
+            return plan.Edit.LastDue;
+
+        return plan.Schedule.HasOccurrenceAt(time) ? plan.Schedule.ToLocal(time) : time;
     }
 
     private static JobPlan Dismiss(JobPlan plan, Commands commands)

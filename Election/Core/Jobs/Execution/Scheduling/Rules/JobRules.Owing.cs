@@ -3,18 +3,52 @@ namespace AspireElection.Jobs;
 // A job that runs every occurrence. What the other rules would list is owed, and runs apart from the current run.
 internal static partial class JobRules
 {
+    /// <summary>Leaves room for the failures of a first attempt, the latest run and a part of a range.</summary>
+    private const int FullRanges = OccurrenceSet.MaxRanges - 3;
+
+    /// <summary>An occurrence that has failed this often may fail for good, so no first attempt waits for it.</summary>
+    private const int AwaitedAttempts = 5;
+
+    /// <summary>Lists the oldest owed ranges if there are more than can be stored.</summary>
+    public static JobPlan LimitOwed(JobPlan plan)
+    {
+        if (plan.Backlog.Owed.Ranges.Count <= OccurrenceSet.MaxRanges)
+            return plan;
+
+        var backlog = plan.Backlog.JoinOwed();
+        var excess = backlog.Owed.Ranges.SkipLast(OccurrenceSet.MaxRanges);
+        return ListWithNotice(plan with { Backlog = backlog }, [.. excess], ListingCause.TooManyRanges);
+    }
+
+    private static JobPlan ListWithNotice(JobPlan plan, IReadOnlyList<OccurrenceRange> ranges, ListingCause cause)
+    {
+        if (ranges.MaxBy(range => range.Last) is not { } latest)
+            return plan;
+
+        var first = ranges.Min(range => range.First);
+        var notice = new ListingNotice(cause, first, latest.ToLocal(latest.Last), ranges.Sum(range => range.Count));
+        return plan with
+        {
+            Backlog = ranges.Aggregate(plan.Backlog, (backlog, range) => backlog.List(range)),
+            Notices = [.. plan.Notices, notice],
+        };
+    }
+
     /// <summary>Begins or ends the owing, as the schedule says.</summary>
     /// <param name="plan">The plan, with its current schedule.</param>
     /// <param name="since">When the option was first stored, if the plan lacks that.</param>
-    private static JobPlan SetOwing(JobPlan plan, DateTimeOffset since)
+    /// <param name="now">The current time.</param>
+    private static JobPlan SetOwing(JobPlan plan, DateTimeOffset since, Moment now)
     {
         if (plan.Schedule.OwesOccurrences == plan.Owes)
             return plan;
 
-        var backlog = plan.Owes
-            ? plan.Backlog.StopOwing(DateTimeOffset.MaxValue) with { OwedSince = null }
-            : plan.Backlog with { OwedSince = since };
-        return plan with { Backlog = backlog };
+        if (!plan.Owes)
+            return plan with { Backlog = plan.Backlog with { OwedSince = since } };
+
+        // In a pause, only the schedule position shows what is owed.
+        plan = plan.Control.IsSuspended ? OweThrough(plan, now.Wall, now) : plan;
+        return plan with { Backlog = plan.Backlog.StopOwing(DateTimeOffset.MaxValue) with { OwedSince = null } };
     }
 
     /// <summary>Owes the occurrences before a time. Returns from when they were owed, or else that time.</summary>
@@ -24,10 +58,13 @@ internal static partial class JobRules
             return (plan, end);
 
         var from = first > since ? first : since.AddTicks(1);
-        if (OccurrenceRange.Between(plan.Schedule, from, end) is not { } owed)
-            return (plan, end);
+        foreach (var enabled in ListEnabledTimes(plan, from, end))
+        {
+            if (OccurrenceRange.Between(plan.Schedule, enabled.Start, enabled.End) is { } owed)
+                plan = ForgetClosedRun(plan) with { Backlog = plan.Backlog.Owe(owed) };
+        }
 
-        return (ForgetClosedRun(plan) with { Backlog = plan.Backlog.Owe(owed) }, from);
+        return (plan, from < end ? from : end);
     }
 
     /// <summary>Moves the schedule position past a time, and owes what it passes.</summary>
@@ -67,10 +104,36 @@ internal static partial class JobRules
         return plan.Scheduled?.Wall <= until ? MoveSchedule(plan, plan.Schedule.NextAfter(until), now) : plan;
     }
 
-    /// <summary>Returns the oldest owed range that need not wait, or else the one that is due next.</summary>
-    private static OccurrenceRange? FindNextOwed(JobPlan plan) => plan.Control.IsSuspended
-        ? null
-        : plan.Backlog.Owed.Ranges.MinBy(range => range.RepeatAt ?? DateTimeOffset.MinValue);
+    /// <summary>Returns the owed range that starts next. First attempts and due repeats take turns.</summary>
+    private static OccurrenceRange? FindNextOwed(JobPlan plan, Moment now)
+    {
+        if (plan.Control.IsSuspended)
+            return null;
+
+        var first = FindNextFirstAttempt(plan);
+        var repeat = plan.Backlog.Owed.Ranges.Where(range => range.AwaitsRepeat).MinBy(range => range.RepeatAt);
+        if (first is null || repeat is null)
+            return first ?? repeat;
+
+        var areBothDue = !(first.RepeatAt > now.Wall) && repeat.RepeatAt <= now.Wall;
+        var isRepeatNext = areBothDue ? !plan.Retries.HasJustRepeated : repeat.RepeatAt < first.RepeatAt;
+        return isRepeatNext ? repeat : first;
+    }
+
+    /// <summary>Returns null while the ranges are full, and a repeat is still likely to free one.</summary>
+    private static OccurrenceRange? FindNextFirstAttempt(JobPlan plan)
+    {
+        var ranges = plan.Backlog.Owed.Ranges;
+        var isFull = ranges.Count >= FullRanges;
+        if (isFull && ranges.Any(range => range is { AwaitsRepeat: true, Attempts: < AwaitedAttempts }))
+            return null;
+
+        return ranges.Where(range => !range.AwaitsRepeat).MinBy(range => range.RepeatAt ?? DateTimeOffset.MinValue);
+    }
+
+    /// <summary>Whether an earlier occurrence is ready for its first attempt, which comes before the latest.</summary>
+    private static bool IsCatchingUp(JobPlan plan) =>
+        !plan.Control.IsSuspended && FindNextFirstAttempt(plan) is { RepeatAt: null };
 
     /// <summary>Returns when <see cref="FindNextOwed"/> may start. The delay after repeated crashes applies.</summary>
     private static DueTime NextOwedStart(JobPlan plan, OccurrenceRange owed, Moment now)
@@ -79,11 +142,15 @@ internal static partial class JobRules
         return plan.Failures.HeldUntil is { } held && now.Until(held) > now.Until(due) ? held : due;
     }
 
-    private static JobPlan StartOwed(JobPlan plan)
+    private static JobPlan StartOwed(JobPlan plan, Moment now)
     {
-        var owed = FindNextOwed(plan)!;
-        var run = new JobRun(RunIds.OfDueTime(owed.First), owed.First, RunCause.Owed) { Attempts = owed.Attempts };
-        return plan with { Retries = plan.Retries with { Running = run.Started() } };
+        var owed = FindNextOwed(plan, now)!;
+        var run = new JobRun(RunIds.OfDueTime(owed.First), owed.ToLocal(owed.First), RunCause.Owed)
+        {
+            Attempts = owed.Attempts,
+        };
+        var retries = plan.Retries with { Running = run.Started(), HasJustRepeated = owed.AwaitsRepeat };
+        return plan with { Retries = retries };
     }
 
     private static JobPlan EndOwed(JobPlan plan, JobResult result, JobRetry policy, Moment now)

@@ -50,24 +50,6 @@ internal static partial class JobRules
         return plan.Control.WasDisabled && !plan.Owes ? plan : PassOver(plan, first, end, wasPaused: true);
     }
 
-    /// <summary>Lists the occurrence of an edited schedule that has passed before the old one was due.</summary>
-    private static JobPlan PassOverMovedOccurrence(JobPlan plan, JobSchedule previous, DateTimeOffset due, Moment now)
-    {
-        if (ScheduleMove.FindPassedOccurrence(previous, plan.Schedule, due, now.Wall) is not { } passed)
-            return plan;
-
-        // In a rolling update, the edited schedule may have been in effect at that time.
-        var isAccounted = plan.LastScheduledTime >= passed || plan.Backlog.Contains(passed);
-        if (isAccounted || plan.Control.IsDisabled)
-            return plan;
-
-        if (RepeatsDate(plan, passed))
-            return GiveUp(plan, passed);
-
-        plan = BeginEditAt(ForgetClosedRun(CloseWaitingRun(plan)), passed);
-        return PassOver(plan, passed, passed.AddTicks(1), plan.Control.HasAnyPause);
-    }
-
     /// <summary>Owes or lists the occurrences until before a time, which is null if no later one follows.</summary>
     private static JobPlan PassOver(JobPlan plan, DateTimeOffset first, DateTimeOffset? end, bool wasPaused)
     {
@@ -76,7 +58,11 @@ internal static partial class JobRules
     }
 
     /// <summary>Lists the occurrences until before a time. Frequent ones of an ordinary job are only counted.</summary>
-    private static JobPlan ListPassed(JobPlan plan, DateTimeOffset first, DateTimeOffset end, bool wasPaused)
+    private static JobPlan ListPassed(JobPlan plan, DateTimeOffset first, DateTimeOffset end, bool wasPaused) =>
+        ListEnabledTimes(plan, first, end)
+            .Aggregate(plan, (listed, enabled) => ListStretch(listed, enabled.Start, enabled.End, wasPaused));
+
+    private static JobPlan ListStretch(JobPlan plan, DateTimeOffset first, DateTimeOffset end, bool wasPaused)
     {
         if (OccurrenceRange.Between(plan.Schedule, first, end) is not { } passed)
             return plan;
@@ -92,6 +78,25 @@ internal static partial class JobRules
             plan = Close(plan, JobRun.Scheduled(passed.First), RunState.Overtaken, unlisted);
 
         return plan.Current?.Time < passed.Last ? ForgetClosedRun(plan) : plan;
+    }
+
+    /// <summary>Omits the times in which partitioned work was disabled, which no owner has witnessed.</summary>
+    private static IEnumerable<(DateTimeOffset Start, DateTimeOffset End)> ListEnabledTimes(
+        JobPlan plan, DateTimeOffset start, DateTimeOffset end)
+    {
+        foreach (var change in plan.Disabling?.ListBetween(known: null).Append(plan.Disabling) ?? [])
+        {
+            if (change is not { IsPaused: false, Previous.At: var disabledAt })
+                continue;
+
+            if (change.At < start || disabledAt >= end)
+                continue;
+
+            yield return (start, disabledAt.AddTicks(1));
+            start = change.At.AddTicks(1);
+        }
+
+        yield return (start, end);
     }
 
     /// <summary>Returns each stretch of occurrences that are at least an hour from their neighbors.</summary>

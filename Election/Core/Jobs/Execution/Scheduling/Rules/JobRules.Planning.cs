@@ -15,9 +15,16 @@ internal static partial class JobRules
     {
         past = InheritPosition(past, schedule, commands, now);
         var isNew = past.Plan.Schedule is null;
+        if (commands.Listing?.TimeZone is not null)
+            schedule = InKeyZone(schedule, commands, JobSchedule.ParseCron(past.Plan.Schedule));
+
         var isEdited = !isNew && past.Plan.Schedule != schedule.ToString();
         var previous = isEdited ? JobSchedule.ParseCron(past.Plan.Schedule) : null;
-        var plan = PlanConverter.Load(past, previous ?? schedule, policy, now);
+        var plan = NoteServedDates(PlanConverter.Load(past, previous ?? schedule, policy, now));
+        // A change in the far future comes from a wrong clock.
+        if (commands.Disabling?.At <= now.Wall + Moment.MaxClockSkew)
+            plan = plan with { Disabling = commands.Disabling };
+
         if (plan.Retries.Running is not null)
             plan = RecoverRetry(plan, past, policy, now);
 
@@ -28,19 +35,20 @@ internal static partial class JobRules
         if (commands.Cancel is { } cancel && plan.Current?.Version != schedule.Version)
             plan = CancelCurrent(plan, cancel);
 
+        // A new key owes what the job has owed since before its first record.
+        if (isNew)
+            plan = SetOwing(plan, commands.Listing?.OwedSince ?? now.Wall, now);
+
+        var isKeyKnown = commands.Listing is { RemovedAt: null } or { HasTimes: true };
+        if (schedule.IsCron && isKeyKnown && plan.FirstListedAt is null)
+            plan = plan with { FirstListedAt = commands.Listing!.ListedSince ?? DateTimeOffset.UnixEpoch };
+
+        plan = OnKindChanged(plan, commands.OtherKind, now);
+        plan = PassOverUnlisted(ApplyKeyTimes(plan, commands.Listing, now), commands.Listing, now);
         if (commands.Listing?.RemovedAt is { } removedAt)
             return UpdateRemoved(plan, commands, removedAt, now);
 
-        // A new key owes what the job has owed since before its first record.
-        if (isNew)
-            plan = SetOwing(plan, commands.Listing?.OwedSince ?? now.Wall);
-
-        if (schedule.IsCron && commands.Listing is { } listing && plan.FirstListedAt is null)
-            plan = plan with { FirstListedAt = listing.ListedSince ?? DateTimeOffset.UnixEpoch };
-
-        plan = OnKindChanged(plan with { Backlog = plan.Backlog with { IsRemoved = false } }, commands.OtherKind, now);
-        plan = PassOverUnlisted(ApplyListing(plan, commands.Listing, now), commands, now);
-
+        plan = plan with { Backlog = plan.Backlog with { IsRemoved = false } };
         var storedPosition = plan.Scheduled;
         if (previous is not null)
             plan = Update(ApplyEndedSuspension(plan, now), commands, storedPosition, now);
@@ -49,7 +57,7 @@ internal static partial class JobRules
             plan = Reschedule(plan, schedule.Within(plan.Schedule), hadOccurrences: previous is not null, now);
 
         plan = Update(Plan(plan, past.Versions, now), commands, storedPosition, now);
-        return SetOwing(plan, now.Wall);
+        return SetOwing(plan, now.Wall, now);
     }
 
     /// <summary>Changes the schedule of a plan that has just been updated under the previous one.</summary>
@@ -60,10 +68,10 @@ internal static partial class JobRules
         schedule = schedule.Within(previous);
         var times = schedule with { StartWindow = previous.StartWindow, OwesOccurrences = previous.OwesOccurrences };
         if (times == previous)
-            return SetOwing(plan with { Schedule = schedule }, now.Wall);
+            return SetOwing(plan with { Schedule = schedule }, now.Wall, now);
 
         plan = Reschedule(plan, schedule, hadOccurrences: plan.Schedule.IsCron, now);
-        return SetOwing(Plan(plan, succeededVersions, now), now.Wall);
+        return SetOwing(Plan(plan, succeededVersions, now), now.Wall, now);
     }
 
     /// <summary>Repeats a run that was interrupted, and of which only this node still knows.</summary>
@@ -112,32 +120,22 @@ internal static partial class JobRules
         if (hadOccurrences && hasPassedInSuspension)
             plan = PassOverSuspended(plan, plan.Schedule.NextAfter(now.Wall), now);
 
-        var catchUp = FindCatchUp(plan with { Schedule = schedule }, now);
+        if (hadOccurrences && schedule.IsCron)
+            return EditCron(plan, schedule, now);
+
         if (hadOccurrences && HasDueOccurrence(plan, now))
-        {
-            var due = plan.Scheduled!.Value.Wall;
-            var survivesEdit = due == catchUp;
-            if (!survivesEdit)
-                plan = CloseOccurrence(plan, due, RunState.Missed);
-        }
+            plan = CloseOccurrence(plan, plan.Scheduled!.Value.Wall, RunState.Missed);
 
         // A run-once job cannot continue the run of a recurring one.
         if (schedule.IsRunOnce && plan.Current is { Version: null })
             plan = CloseWaitingRun(plan with { Requests = plan.Requests with { IsInterrupted = false } });
 
-        var previous = plan.Schedule;
-        var planned = plan.Scheduled?.Wall;
-        var edit = hadOccurrences ? DescribeEdit(plan, schedule, now) : null;
-        plan = plan with { Schedule = schedule, Scheduled = null, Edit = edit };
-        if (hadOccurrences && planned > now.Wall)
-            return PassOverMovedOccurrence(plan, previous, planned.Value, now);
-
-        if (catchUp is not { } time)
-            return plan;
+        plan = plan with { Schedule = schedule, Edit = null, Continuation = null, Coverage = null };
+        if (FindCatchUp(plan, now) is not { } time)
+            return plan with { Scheduled = null };
 
         // A time that an earlier edit has closed is open again, so no retry may run it as well.
-        plan = plan with { Scheduled = new DueTime(time), Backlog = plan.Backlog.Remove(time) };
-        return BeginEditAt(plan, time);
+        return plan with { Scheduled = new DueTime(time), Backlog = plan.Backlog.Remove(time) };
     }
 
     /// <summary>
@@ -170,9 +168,10 @@ internal static partial class JobRules
         if (plan.Schedule.IsManual)
             plan = plan with { Failures = plan.Failures with { DueSince = null } };
 
+        var coveredThrough = plan.Coverage?.Through > now.Wall ? plan.Coverage.Through : now.Wall;
         var planned = plan.Scheduled?.Wall ?? plan.Schedule switch
         {
-            { Expression: not null } => plan.Schedule.NextAfter(now.Wall),
+            { Expression: not null } => plan.Schedule.NextAfter(coveredThrough),
             { Period: { } period } when plan.LastRun is { } last => (now with { Wall = last }).After(period).Wall,
             { Period: not null } => now.Wall,
             _ => null,

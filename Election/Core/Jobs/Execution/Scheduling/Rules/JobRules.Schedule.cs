@@ -63,7 +63,7 @@ internal static partial class JobRules
         if (plan is not { Schedule.Expression: not null, Scheduled.Wall: var planned })
             return plan;
 
-        if (plan.Schedule.NextAfter(now.Wall) is not { } next || next >= planned || RepeatsDate(plan, next))
+        if (plan.Schedule.NextAfter(now.Wall) is not { } next || next >= planned || IsDateServed(plan, next, now.Wall))
             return plan;
 
         // After a small backward step of the clock, an occurrence that has already run must not run again.
@@ -73,6 +73,12 @@ internal static partial class JobRules
             return plan;
 
         var dueSince = plan.Failures.DueSince > now.Wall ? now.Wall : plan.Failures.DueSince;
-        return plan with { Scheduled = new DueTime(next), Failures = plan.Failures with { DueSince = dueSince } };
+        return plan with
+        {
+            Scheduled = new DueTime(next),
+            Failures = plan.Failures with { DueSince = dueSince },
+            LastServed = plan.LastServed > now.Wall ? null : plan.LastServed,
+            Coverage = plan.Coverage?.Through > now.Wall ? plan.Coverage with { Through = now.Wall } : plan.Coverage,
+        };
     }
 }

@@ -108,6 +108,9 @@ internal static partial class JobRules
         if (plan.Control.IsDisabled || !plan.Schedule.IsCron || FindRetriedTime(plan, retry) is not { } time)
             return null;
 
+        if (!plan.Schedule.Includes(time))
+            return null;
+
         var id = RunIds.OfRetry(retry);
         var isReplaced = plan.Current is not { IsOpen: true } && HasDueOccurrence(plan, now);
         var retriesCurrentRun = plan.Current is { Cause: RunCause.Schedule } current && current.Time == time;
@@ -115,10 +118,9 @@ internal static partial class JobRules
             return plan.Current! with { Id = id, WasRequested = true };
 
         if (plan.Backlog.Find(time) is { } listed)
-            return new JobRun(id, time, RunCause.Retry) { Attempts = listed.Attempts };
+            return new JobRun(id, listed.ToLocal(listed.First), RunCause.Retry) { Attempts = listed.Attempts };
 
-        var isOutsideLifetime = time < plan.Schedule.Begins || time >= plan.Schedule.Ends;
-        return retry.IsBackfill && !isOutsideLifetime ? new JobRun(id, time, RunCause.Retry) : null;
+        return retry.IsBackfill ? new JobRun(id, FindLocalTime(plan, time), RunCause.Retry) : null;
     }
 
     /// <summary>

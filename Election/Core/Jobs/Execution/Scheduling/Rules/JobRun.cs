@@ -77,7 +77,7 @@ internal enum RunState
     Overtaken,
     Canceled,
 
-    /// <summary>After an edit of the schedule, another occurrence has succeeded on the same date.</summary>
+    /// <summary>After an edit of the schedule, the occurrence's date already has a run.</summary>
     GivenUp,
 }
 

@@ -14,6 +14,9 @@ internal static class PlanConverter
         LastDone = plan.LastDone,
         FirstListedAt = plan.FirstListedAt,
         Edit = plan.Edit,
+        LastServed = plan.LastServed,
+        Continuation = plan.Continuation,
+        Coverage = plan.Coverage,
         StartedRequest = plan.Requests.Started,
         KeyRequest = plan.Requests.StartedForKey,
         ServedRetry = plan.Retries.Served,
@@ -40,10 +43,14 @@ internal static class PlanConverter
         if (schedule.IsCron)
             schedule = schedule with { Begins = saved.Begins, Ends = saved.Ends };
 
+        var current = LoadCurrent(past, policy, now);
         return new(schedule, saved.Control)
         {
-            Scheduled = saved.Scheduled is { } scheduled ? new DueTime(scheduled) : null,
-            Current = LoadCurrent(past, policy, now),
+            Scheduled = saved.Scheduled is { } scheduled ? new DueTime(schedule.ToLocal(scheduled)) : null,
+            // Only an edit can leave a run in another zone, and an upgraded record can have its time in UTC.
+            Current = current is not null && saved.Edit is null
+                ? current with { Time = schedule.ToLocal(current.Time) }
+                : current,
             Requests = new()
             {
                 Known = Math.Max(saved.StartedRequest, saved.Control.RunRequest),
@@ -76,6 +83,9 @@ internal static class PlanConverter
             LastDone = schedule.IsCron ? FindLastDone(past, schedule) : null,
             FirstListedAt = saved.FirstListedAt,
             Edit = schedule.IsCron ? saved.Edit : null,
+            LastServed = saved.LastServed,
+            Continuation = saved.Continuation,
+            Coverage = saved.Coverage,
         };
     }
 

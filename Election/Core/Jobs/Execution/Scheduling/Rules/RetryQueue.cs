@@ -20,6 +20,9 @@ internal sealed record RetryQueue
     /// <summary>The retried or owed earlier occurrence whose attempt is executing, or null.</summary>
     public JobRun? Running { get; init; }
 
+    /// <summary>Whether the last owed attempt of this term followed a failure. A first attempt is then next.</summary>
+    public bool HasJustRepeated { get; init; }
+
     /// <summary>The progress of the first waiting retry if that is for a range, and has begun.</summary>
     public RangeProgress? Range { get; init; }
 
