@@ -38,4 +38,15 @@ public sealed class CommandTimeTests
     [InlineData("25 Oct 02:30 Europe/Berlin", true, false)]
     public void A_time_is_accepted_only_if_it_has_one_meaning(string text, bool isUtcImplied, bool isAccepted) =>
         Assert.Equal(isAccepted, TimeInput.ParseUnambiguous(text, s_now, isUtcImplied) is not null);
+
+    [Theory]
+    [InlineData("3 Oct", "2026-10-03")]
+    [InlineData("27 October", "2026-10-27")]
+    [InlineData("8 Mar 2026", "2026-03-08")]
+    [InlineData("2026-03-08", "2026-03-08")]
+    [InlineData("8 Mar", null)]
+    [InlineData("3 Oct 02:00", null)]
+    [InlineData("", null)]
+    public void A_date_is_accepted_only_if_it_has_one_meaning_and_no_time(string text, string? date) =>
+        Assert.Equal(date, TimeInput.ParseUnambiguousDate(text, s_now)?.ToString("O", CultureInfo.InvariantCulture));
 }

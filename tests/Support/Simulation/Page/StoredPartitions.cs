@@ -12,11 +12,13 @@ internal sealed class StoredPartitions(IElectionStore store, string election, st
 
     public static CandidateId Node(string name) => new(name, "1");
 
-    public async Task PlanAsync(PartitionPlan plan)
+    public async Task PlanAsync(PartitionPlan plan, bool isService = true)
     {
         _plan = plan;
         await WriteAsync(PartitionElections.Plan(_prefix), "plan", PlanFormat.Write(plan));
-        await WriteAsync(JobCommands.ElectionOf(election), $"partitioned/{service}", "service");
+        var supplement = PlanSupplement.Of(plan, new Dictionary<string, KeyListing>());
+        await WriteAsync(PartitionElections.Plan(_prefix), "supplement", SupplementFormat.Write(supplement));
+        await WriteAsync(JobCommands.ElectionOf(election), $"partitioned/{service}", isService ? "service" : "job");
     }
 
     /// <param name="node">The node that reports.</param>
@@ -34,6 +36,13 @@ internal sealed class StoredPartitions(IElectionStore store, string election, st
         PartitionElections.Partition(_prefix, key, _plan.Count > 0),
         JobState.KeyPrefix + service,
         $$"""{"job":"{{service}}","schedule":"manual","state":"failed","lastError":"{{error}}"}""");
+
+    public async Task RecordAsync(string key, JobState state, params PastRun[] runs)
+    {
+        var ledger = PartitionElections.Partition(_prefix, key, _plan.Count > 0);
+        await WriteAsync(ledger, JobState.KeyPrefix + service, state.ToJson());
+        await WriteAsync(ledger, JobState.KeyPrefix + service + PastRun.KeySuffix, PastRun.ToJson(runs));
+    }
 
     private async Task WriteAsync(string ledger, string key, string value)
     {
