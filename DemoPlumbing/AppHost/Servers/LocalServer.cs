@@ -135,9 +135,19 @@ internal sealed record LocalServer
     /// <summary>
     /// The connection string for StackExchange.Redis, Npgsql or the etcd store, including any password.
     /// </summary>
-    public string ConnectionString => Kind == "etcd" ? $"http://127.0.0.1:{Format(Port)}"
-        : Kind == "redis" ? $"127.0.0.1:{Format(Port)},password={Password}"
-        : $"Host=127.0.0.1;Port={Format(Port)};Username=postgres;Password={Password};Database={Database ?? "postgres"}";
+    public string ConnectionString => string.Concat(GetConnectionStringParts("127.0.0.1", Password));
+
+    /// <summary>Returns the texts of the connection string around two values, which Aspire resolves later.</summary>
+    public object[] GetConnectionStringParts(object host, object password) => Kind switch
+    {
+        "etcd" => ["http://", host, $":{Format(Port)}"],
+        "redis" => [host, $":{Format(Port)},password=", password],
+        _ =>
+        [
+            "Host=", host, $";Port={Format(Port)};Username=postgres;Password=", password,
+            $";Database={Database ?? "postgres"}",
+        ],
+    };
 
     /// <summary>Describes the server without its password, which a C# record's generated method would print.</summary>
     public override string ToString() => $"{Kind} on 127.0.0.1:{Format(Port)}";

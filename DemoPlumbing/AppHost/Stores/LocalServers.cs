@@ -12,13 +12,22 @@ internal sealed class LocalServerResource(string name, string command, LocalServ
 {
     private EndpointReferenceExpression Host => this.GetEndpoint("server").Property(EndpointProperty.Host);
 
-    public ReferenceExpression ConnectionStringExpression => server.Kind switch
+    public ReferenceExpression ConnectionStringExpression
     {
-        "redis" => ReferenceExpression.Create($"{Host}:{$"{server.Port}"},password={password}"),
-        "postgres" =>
-            ReferenceExpression.Create($"Host={Host};Port={$"{server.Port}"};Username=postgres;Password={password}"),
-        _ => ReferenceExpression.Create($"http://{Host}:{$"{server.Port}"}"),
-    };
+        get
+        {
+            var expression = new ReferenceExpressionBuilder();
+            foreach (var part in server.GetConnectionStringParts(Host, password))
+            {
+                if (part is string text)
+                    expression.AppendLiteral(text);
+                else
+                    expression.AppendValueProvider(part);
+            }
+
+            return expression.Build();
+        }
+    }
 }
 
 /// <summary>Runs Redis, PostgreSQL and etcd from locally installed executables.</summary>

@@ -9,23 +9,15 @@ internal sealed class StartupFailures(IServiceProvider services, Links links) : 
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
         [
-            WatchBuildAsync(stoppingToken),
+            ReportFailedBuildAsync(stoppingToken),
             .. ServersOf(links.WorkerResource).Select(server => ReportUnhealthyAsync(server, stoppingToken)),
         ]);
 
-    private async Task WatchBuildAsync(CancellationToken stopping)
+    private async Task ReportFailedBuildAsync(CancellationToken stopping)
     {
         var build = await Notifications.WaitForResourceAsync(
             BuildResource, change => HasEnded(change) && change.Snapshot.ExitCode is not null, stopping);
-        if (build.Snapshot.ExitCode == 0)
-        {
-            // Whatever else the workers may wait for, the Aspire dashboard shows it.
-            await Task.Delay(s_timeout, stopping);
-            links.Print();
-            return;
-        }
-
-        if (Lifetime.ApplicationStopping.IsCancellationRequested)
+        if (build.Snapshot.ExitCode == 0 || Lifetime.ApplicationStopping.IsCancellationRequested)
             return;
 
         // Aspire has logged the compiler's errors when it gives up on the workers.

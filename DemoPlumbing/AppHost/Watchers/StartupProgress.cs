@@ -32,13 +32,13 @@ internal sealed class StartupProgress(IServiceProvider services, Links links, bo
             await WaitAsync(change => change is { Resource.Name: BuildResource, Snapshot.ExitCode: 0 });
         }
 
+        using var lastResort = PrintLinksAfter(TimeSpan.FromSeconds(60));
         foreach (var server in ServersOf(links.WorkerResource))
         {
             if (!Notifications.TryGetCurrentState(server.Name, out var current) || !IsHealthy(current))
                 Console.WriteLine($"waiting: for {server.Name} to respond");
 
-            // The reason for a long wait is in the Aspire dashboard.
-            using var timer = new Timer(_ => links.Print(), null, TimeSpan.FromSeconds(10), Timeout.InfiniteTimeSpan);
+            using var timer = PrintLinksAfter(TimeSpan.FromSeconds(10));
             await WaitAsync(change => change.Resource == server && IsHealthy(change));
         }
 
@@ -64,6 +64,9 @@ internal sealed class StartupProgress(IServiceProvider services, Links links, bo
         static bool IsRunning(ResourceEvent change, string name) =>
             change.Resource.Name == name && change.Snapshot.State?.Text == KnownResourceStates.Running;
     }
+
+    /// <summary>The reason for a long wait is in the Aspire dashboard.</summary>
+    private Timer PrintLinksAfter(TimeSpan delay) => new(_ => links.Print(), null, delay, Timeout.InfiniteTimeSpan);
 
     private async Task PrintLeadersAsync(CancellationToken stopping)
     {

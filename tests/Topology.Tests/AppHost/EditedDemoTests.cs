@@ -21,7 +21,7 @@ public sealed class EditedDemoTests : IDisposable
         AddReader();
         await demo.BuildAsync();
 
-        await AssertPublishesOneVolumeAsync();
+        await AssertPublishesWhatIsDeclaredAsync();
         await AssertRunsAsync(localServers);
         await AssertRunsAsync("--servers", "embedded");
         await AssertReportsCompilerErrorAsync();
@@ -40,6 +40,7 @@ public sealed class EditedDemoTests : IDisposable
         demo.Replace(AppHost, "\"dashboard\"", "\"status\"");
         demo.Replace(AppHost, "leader-election-demo", "shop");
         demo.Replace(AppHost, "defaultReplicas: 3", "defaultReplicas: 1");
+        demo.Replace(AppHost, ".WithReplicas(", ".WithEnvironment(\"PGGSSENCMODE\", \"prefer\").WithReplicas(");
         demo.Replace(AppHost, "await using var app", """
             worker.WithEnvironment("AspireElection__NodeId", "from-variable");
             builder.AddDotnetProject("reader", "../Reader").WithHttpEndpoint().WithReference(redis!).WaitFor(redis!);
@@ -77,7 +78,7 @@ public sealed class EditedDemoTests : IDisposable
             """);
     }
 
-    private async Task AssertPublishesOneVolumeAsync()
+    private async Task AssertPublishesWhatIsDeclaredAsync()
     {
         var path = demo.PathOf("manifest.json");
         using var host = demo.Start("--operation", "publish", "--publisher", "manifest", "--output-path", path);
@@ -86,6 +87,9 @@ public sealed class EditedDemoTests : IDisposable
         var resources = JsonNode.Parse(await File.ReadAllTextAsync(path))!["resources"]!;
         Assert.Equal("mine", (string?)Assert.Single(resources["postgres"]!["volumes"]!.AsArray())!["name"]);
         Assert.Equal("redis", (string?)resources["backend"]!["env"]!["ELECTION_STORE"]);
+        // The plumbing's default applies only to the project that does not declare the variable.
+        Assert.Equal("prefer", (string?)resources["backend"]!["env"]!["PGGSSENCMODE"]);
+        Assert.Equal("disable", (string?)resources["status"]!["env"]!["PGGSSENCMODE"]);
     }
 
     private async Task AssertReportsCompilerErrorAsync()
