@@ -48,7 +48,7 @@ election.AddLeaderJob<StaleMembers>() // Only an example: the library removes st
 if (store is not ("etcd" or "kubernetes" or "quorum")) // These stores have no partitions.
 {
     election.AddPartitionedService<Counters>(Counters.Partitions, options => options.Name = Counters.Name)
-        .AddPartitionedJob<Invoices>(Invoices.ListTenantsAsync)
+        .AddPartitionedJob<Invoices>(Invoices.GetTenantsAsync)
         .AddHostedService<TaxService>(TaxService.Name);
 }
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using AspireElection.Fencing;
 using AspireElection.Jobs;
+using AspireElection.Partitions;
 
 namespace AspireElection.Workers.Jobs;
 
@@ -18,8 +19,13 @@ internal sealed partial class Invoices(ILogger<Invoices> logger) : ILeaderJob
     public JobRetry Retry => new() { MaxRetries = 2 };
 
     /// <summary>The key source. An application would query its database.</summary>
-    public static Task<IEnumerable<string>> ListTenantsAsync(IServiceProvider services, CancellationToken stopping) =>
-        Task.FromResult<IEnumerable<string>>(["contoso", TaxService.Customer, "northwind"]);
+    public static Task<IEnumerable<PartitionKey>> GetTenantsAsync(IServiceProvider services, CancellationToken token) =>
+        Task.FromResult<IEnumerable<PartitionKey>>(
+        [
+            Tenant("contoso", "America/New_York"),
+            Tenant(TaxService.Customer, "Europe/Berlin"),
+            Tenant("northwind", "Asia/Tokyo"),
+        ]);
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
@@ -29,10 +35,14 @@ internal sealed partial class Invoices(ILogger<Invoices> logger) : ILeaderJob
 
         var database = context.Services.GetService<DbDataSource>();
         if (database is null || await CommitAsync(database, context, tenant, stopping))
-            LogInvoice(logger, tenant, context.Occurrence.UtcDateTime);
+            LogInvoice(logger, tenant, context.Occurrence);
 
         return JobOutcome.Done;
     }
+
+    /// <summary>An unknown zone would hold the tenant back, and the demo must also run without tzdata.</summary>
+    private static PartitionKey Tenant(string name, string zone) =>
+        new(name) { TimeZone = TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _) ? zone : null };
 
     /// <summary>Returns false if an earlier run has created the invoice.</summary>
     private static Task<bool> CommitAsync(
@@ -53,6 +63,6 @@ internal sealed partial class Invoices(ILogger<Invoices> logger) : ILeaderJob
         command.Parameters.Add(parameter);
     }
 
-    [LoggerMessage(220, LogLevel.Information, "Created the invoice of {Tenant} for {Occurrence:u}")]
-    private static partial void LogInvoice(ILogger logger, string tenant, DateTime occurrence);
+    [LoggerMessage(220, LogLevel.Information, "Created the invoice of {Tenant} for {Occurrence:yyyy-MM-dd HH:mm:ssK}")]
+    private static partial void LogInvoice(ILogger logger, string tenant, DateTimeOffset occurrence);
 }
