@@ -17,7 +17,8 @@ internal sealed class Invoices(DbDataSource database, ILogger<Invoices> logger)
     public async Task BillAsync(JobContext context, CancellationToken cancellationToken)
     {
         var tenant = context.Partition!.Key;
-        var night = context.Occurrence.ToString("u");
+        // The occurrence has the offset of the tenant's zone, so this text begins with the local date.
+        var night = context.Occurrence.ToString("O");
         var hasBilled = await database.CommitOnceAsync(context, async (transaction, token) =>
         {
             await using var insert = transaction.CreateCommand("INSERT INTO invoices VALUES (@tenant, @night, 42)");

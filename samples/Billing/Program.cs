@@ -1,8 +1,9 @@
-// Start any number of instances. They share the tenants, and bill each one exactly once per night, even
-// for the nights in which no instance was running:
+// Start any number of instances. They share the tenants, and bill each one exactly once per night, at 02:00 in its
+// time zone, even for the nights in which no instance was running:
 //   ConnectionStrings__postgres='Host=localhost;Username=…;Password=…' dotnet run
 //   ConnectionStrings__mariadb='Server=localhost;Database=…;User ID=…;Password=…' dotnet run
 // For a night every ten seconds, add '--AspireElection:Jobs:invoices:Schedule=*/10 * * * * *'.
+// Then update a tenant's time_zone or is_on_hold in the table. Its nights on hold are billed when the hold ends.
 using System.Data.Common;
 using AspireElection.Hosting;
 using AspireElection.Jobs;

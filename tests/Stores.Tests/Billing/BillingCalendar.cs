@@ -1,49 +1,81 @@
-using AspireElection.Partitions;
-
 namespace AspireElection.Tests.Billing;
 
-/// <summary>Says which invoices must exist, from the tenants' times and the edit of the schedule.</summary>
+/// <summary>
+/// Says which invoices must exist, from the tenants' rows and the edits of the schedule. It uses neither the library
+/// nor a cron parser.
+/// </summary>
 internal sealed class BillingCalendar
 {
-    private static readonly string[] Seeded = ["north", "east", "south", "west"];
+    /// <summary>The rows that the sample inserts.</summary>
+    private static readonly Tenant[] Seeded =
+    [
+        new("north", "Europe/Oslo"),
+        new("east", "Asia/Tokyo"),
+        new("south", "Australia/Sydney"),
+        new("west", "America/Los_Angeles"),
+    ];
 
-    private readonly Dictionary<string, PartitionKey> _tenants =
-        Seeded.ToDictionary(name => name, name => new PartitionKey(name));
+    private static readonly TimeSpan FirstTime = TimeSpan.FromHours(2);
+    private static readonly TimeSpan MovedTime = TimeSpan.FromHours(3.5);
 
-    private DateTimeOffset _editBegan = DateTimeOffset.MaxValue;
-    private DateTimeOffset _editEnded = DateTimeOffset.MaxValue;
+    private readonly Dictionary<string, Tenant> _tenants = Seeded.ToDictionary(tenant => tenant.Name);
+    private readonly List<Tenant> _everyRow = [.. Seeded];
+    private DateTimeOffset? _thinningBegan;
+    private DateTimeOffset? _thinningEnded;
 
-    /// <summary>The expression for a replica that starts now. The edit keeps every second night.</summary>
-    public string Schedule => _editBegan == DateTimeOffset.MaxValue ? "* * * * * *" : "*/2 * * * * *";
+    /// <summary>The expression for a replica that starts now.</summary>
+    public string Schedule { get; private set; } = "0 2 * * *";
 
     public int TenantCount => _tenants.Count;
 
-    public PartitionKey this[string tenant] => _tenants[tenant];
+    public Tenant this[string name] => _tenants[name];
 
-    public void Set(PartitionKey tenant) => _tenants[tenant.Key] = tenant;
+    public void Set(Tenant tenant)
+    {
+        _tenants[tenant.Name] = tenant;
+        _everyRow.Add(tenant);
+    }
 
-    public void BeginEdit(DateTimeOffset now) => _editBegan = now;
+    /// <summary>Edits the time of day, which changes no date.</summary>
+    public void MoveTime() => Schedule = "30 3 * * *";
 
-    public void EndEdit(DateTimeOffset now) => _editEnded = now;
+    /// <summary>Edits the schedule so that it keeps the odd days of each month.</summary>
+    public void BeginThinning(DateTimeOffset now)
+    {
+        Schedule = "30 3 */2 * *";
+        _thinningBegan = now;
+    }
 
-    /// <summary>Lists the tenants that have nights from now on, and have not given notice.</summary>
-    public IEnumerable<string> ListActive() => _tenants.Values.Where(t => t.Ends is null).Select(t => t.Key);
+    public void EndThinning(DateTimeOffset now) => _thinningEnded = now;
 
-    /// <summary>While replicas with both schedules run, only the nights of both are required.</summary>
-    public IEnumerable<Invoice> ListRequired(DateTimeOffset first, DateTimeOffset end) =>
-        from offset in Enumerable.Range(0, (int)(end - first).TotalSeconds)
-        let night = first.AddSeconds(offset)
-        where night < _editBegan || IsInBothSchedules(night)
+    /// <summary>Returns the tenants that are not on hold, and have not given notice.</summary>
+    public IEnumerable<Tenant> GetActive() =>
+        _tenants.Values.Where(tenant => tenant is { Ends: null, IsOnHold: false });
+
+    /// <summary>While replicas with both schedules run, only the dates of both are required.</summary>
+    public IEnumerable<TenantDate> GetRequired(DateOnly first, DateOnly last) =>
+        from day in Enumerable.Range(first.DayNumber, last.DayNumber - first.DayNumber + 1)
+        let date = DateOnly.FromDayNumber(day)
         from tenant in _tenants.Values
-        where IsCustomer(tenant, night)
-        select new Invoice(tenant.Key, night);
+        where tenant.IsCustomerOn(date)
+        where _thinningBegan is null || date < tenant.DateAt(_thinningBegan.Value) || IsKept(date)
+        select new TenantDate(tenant.Name, date);
 
-    public bool Allows(Invoice invoice) =>
-        IsCustomer(_tenants[invoice.Tenant], invoice.Night) &&
-        (invoice.Night <= _editEnded || IsInBothSchedules(invoice.Night));
+    public bool Allows(Invoice invoice, DateTimeOffset now)
+    {
+        var isThinnedOut = invoice.Night > _thinningEnded && !IsKept(invoice.For.Date);
+        var rows = _everyRow.Where(row => row.Name == invoice.Tenant);
+        return invoice.Night <= now && !isThinnedOut && _tenants[invoice.Tenant].IsCustomerOn(invoice.For.Date) &&
+            rows.Any(row => IsScheduledTime(invoice.Night, row.TimeZone));
+    }
 
-    private static bool IsInBothSchedules(DateTimeOffset night) => night.Second % 2 == 0;
+    /// <summary>Whether a night began late, because the change to daylight saving time has skipped 02:00.</summary>
+    public static bool FollowsGap(DateTimeOffset night, TimeZoneInfo zone) =>
+        night.TimeOfDay == FirstTime + TimeSpan.FromHours(1) && zone.IsInvalidTime(night.Date + FirstTime);
 
-    private static bool IsCustomer(PartitionKey tenant, DateTimeOffset night) =>
-        !(night < tenant.Begins || night >= tenant.Ends);
+    private static bool IsKept(DateOnly date) => date.Day % 2 == 1;
+
+    private static bool IsScheduledTime(DateTimeOffset night, TimeZoneInfo zone) =>
+        night.Offset == zone.GetUtcOffset(night) &&
+        (night.TimeOfDay == FirstTime || night.TimeOfDay == MovedTime || FollowsGap(night, zone));
 }

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Globalization;
-using AspireElection.Partitions;
 using AspireElection.Tests.Servers;
 using MySqlConnector;
 using Npgsql;
@@ -19,17 +18,19 @@ internal sealed class BillingDatabase(string kind) : IAsyncDisposable
         "SELECT tenant, night FROM invoices",
         row => new Invoice(row.GetString(0), DateTimeOffset.Parse(row.GetString(1), CultureInfo.InvariantCulture)));
 
-    public Task SaveAsync(PartitionKey tenant) => ExecuteAsync($"""
+    public Task SaveAsync(Tenant tenant) => ExecuteAsync($"""
         BEGIN;
-        DELETE FROM tenants WHERE name = '{tenant.Key}';
-        INSERT INTO tenants VALUES ('{tenant.Key}', {Literal(tenant.Begins)}, {Literal(tenant.Ends)});
+        DELETE FROM tenants WHERE name = '{tenant.Name}';
+        INSERT INTO tenants (name, begins, ends, time_zone, is_on_hold)
+        VALUES ('{tenant.Name}', {Literal(tenant.MidnightOf(tenant.Begins))}, {Literal(tenant.MidnightOf(tenant.Ends))},
+            {Literal(tenant.Zone)}, {tenant.IsOnHold});
         COMMIT
         """);
 
-    /// <summary>Makes a tenant's invoices fail, from one night until before another.</summary>
-    public Task RejectInvoicesAsync(string tenant, DateTimeOffset from, DateTimeOffset until) => ExecuteAsync($"""
+    /// <summary>Makes a tenant's invoices fail, from one date until before another.</summary>
+    public Task RejectInvoicesAsync(string tenant, DateOnly from, DateOnly until) => ExecuteAsync($"""
         ALTER TABLE invoices ADD CONSTRAINT rejected
-        CHECK (tenant <> '{tenant}' OR night < '{from:u}' OR night >= '{until:u}')
+        CHECK (tenant <> '{tenant}' OR left(night, 10) < '{from:O}' OR left(night, 10) >= '{until:O}')
         """);
 
     public Task AcceptInvoicesAsync() => ExecuteAsync("ALTER TABLE invoices DROP CONSTRAINT rejected");
@@ -56,7 +57,7 @@ internal sealed class BillingDatabase(string kind) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
 
-    private static string Literal(DateTimeOffset? time) => time is null ? "NULL" : $"'{time:s}'";
+    private static string Literal(object? value) => value is null ? "NULL" : $"'{value:s}'";
 
     private async Task ExecuteAsync(string sql) => await QueryAsync(sql, _ => true);
 
@@ -75,5 +76,3 @@ internal sealed class BillingDatabase(string kind) : IAsyncDisposable
         return rows;
     }
 }
-
-internal sealed record Invoice(string Tenant, DateTimeOffset Night);

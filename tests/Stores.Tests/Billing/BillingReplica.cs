@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.JobClock;
 using AspireElection.Tests.Workers;
 
 namespace AspireElection.Tests.Billing;
@@ -11,6 +12,7 @@ internal sealed class BillingReplica : IAsyncDisposable
         string application,
         string node,
         string schedule,
+        SharedClock clock,
         BillingDatabase database,
         Action<BillingReplica, BillingStep, ProxiedConnection> onStep)
     {
@@ -22,6 +24,7 @@ internal sealed class BillingReplica : IAsyncDisposable
             },
             [
                 database.SettingFor(Proxy.Port),
+                .. clock.Variables.Select(variable => $"{variable.Key}={variable.Value}"),
                 $"AspireElection__NodeId={node}",
                 $"AspireElection__LeaseDuration={TestLeases.Short}",
                 $"AspireElection__Jobs__invoices__Schedule={schedule}",

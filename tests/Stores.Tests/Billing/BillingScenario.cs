@@ -1,51 +1,98 @@
-using AspireElection.Partitions;
 using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.JobClock;
 
 namespace AspireElection.Tests.Billing;
 
 /// <summary>
-/// Runs three replicas through nights of one second, with one fault after another and without an operator. It fails as
-/// soon as a tenant has two invoices for a night, or one for a night that it does not have.
+/// Runs three replicas from September to April at about one night per second, with one fault after another and without
+/// an operator. It fails as soon as a tenant has two invoices for a local date, or one that it must not have.
 /// </summary>
-internal sealed class BillingScenario(string application, string kind) : IAsyncDisposable
+internal sealed class BillingScenario : IAsyncDisposable
 {
     public const string DuplicateMessage = "A tenant was billed twice";
 
     private const int MinNights = 200;
 
+    /// <summary>
+    /// After this many nights of a wait, the clock slows to real time. A partition's new owner waits for a call of the
+    /// key source after the last occurrence, and nights would otherwise keep passing faster than those calls.
+    /// </summary>
+    private const int NightsPerWait = 8;
+
+    private const string Traveler = "traveler";
+    private const string Debtor = "south";
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    private readonly BillingDatabase _database = new(kind);
+    /// <summary>This does not divide a day, so the faults happen at every local time.</summary>
+    private static readonly TimeSpan TimePerPoll = TimeSpan.FromHours(11);
+
+    /// <summary>With those of the sample's tenants, there are eight zones from UTC-8 to UTC+14.</summary>
+    private static readonly Tenant[] AddedTenants =
+    [
+        new("island", "Pacific/Kiritimati"),
+        new("mountain", "Asia/Kathmandu"),
+        new("plain", Zone: null),
+        new(Traveler, "America/St_Johns"),
+    ];
+
+    private readonly string _application;
+    private readonly LockFolder _folder = new();
+    private readonly SharedClock _clock;
+    private readonly BillingDatabase _database;
     private readonly BillingCalendar _calendar = new();
     private readonly List<BillingReplica> _all = [];
     private readonly List<BillingReplica> _live = [];
     private readonly Dictionary<string, int> _injected = [];
-    private string _newestTenant = "west";
+
+    /// <summary>The traveler's next zones, which lie in both directions and up to 19 hours apart.</summary>
+    private readonly Queue<string> _destinations =
+        new(["Asia/Tokyo", "Pacific/Honolulu", "Europe/Berlin", "America/New_York", "Pacific/Auckland"]);
+
+    private string _newestTenant = "plain";
+    private int? _invoicesBeforeHold;
     private Trap? _trap;
     private List<Invoice> _invoices = [];
-    private List<Invoice> _required = [];
+    private List<TenantDate> _required = [];
 
-    private static DateTimeOffset Now => DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+    public BillingScenario(string application, string kind)
+    {
+        _ = TimeZones.Berlin;
+        _application = application;
+        _database = new(kind);
+        _clock = new(Path.Combine(_folder.Path, "clock"));
+        // A job in the past would be overdue by the real clock, which the health checks use.
+        _clock.AdvanceTo(new(Now.Year + 1, 9, 20, 0, 0, 0, TimeSpan.Zero));
+    }
 
-    private IEnumerable<Invoice> Missing => _required.Except(_invoices);
+    private DateTimeOffset Now => _clock.GetUtcNow();
+
+    /// <summary>The first date that has not begun in any zone.</summary>
+    private DateOnly FutureDate => DateOnly.FromDateTime(Now.UtcDateTime).AddDays(2);
+
+    private IEnumerable<TenantDate> Missing => _required.Except(_invoices.Select(invoice => invoice.For));
 
     private (string Name, Func<Task> InjectAsync)[] Faults =>
     [
         ("kills between the commit and the job's record", () => EndAsync(BillingStep.Committed, Signal.Kill)),
         ("lost commit responses", LoseCommitResponseAsync),
+        ("moves to another zone", MoveAsync),
         ("outages of 3 nights", () => OutageAsync(nights: 3, Signal.Kill)),
         ("freezes inside the transaction", () => FreezeAsync(BillingStep.Inserted)),
         ("sessions ended inside the transaction", () => EndSessionsAsync(BillingStep.Inserted)),
         ("handovers at the commit", () => EndAsync(BillingStep.Committed, Signal.Terminate)),
         ("lost commit responses", LoseCommitResponseAsync),
         ("tenants that fail for five nights", FailTenantAsync),
+        ("tenants put on hold", HoldAsync),
         ("outages of 40 nights", () => OutageAsync(nights: 40, Signal.Kill)),
         ("freezes after the commit", () => FreezeAsync(BillingStep.Committed)),
         ("kills inside the transaction", () => EndAsync(BillingStep.Inserted, Signal.Kill)),
+        ("tenants released from a hold", ReleaseAsync),
         ("sessions ended at the commit", () => EndSessionsAsync(BillingStep.Committed)),
         ("lost commit responses", LoseCommitResponseAsync),
         ("outages of 12 nights", () => OutageAsync(nights: 12, Signal.Terminate)),
         ("freezes before the fence", () => FreezeAsync(BillingStep.BeforeFence)),
+        ("moves to another zone", MoveAsync),
         ("handovers inside the transaction", () => EndAsync(BillingStep.Inserted, Signal.Terminate)),
     ];
 
@@ -53,30 +100,35 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
     {
         await _database.Server.StartAsync();
         await StartReplicasAsync();
-        await UntilBilledAsync();
+        foreach (var tenant in AddedTenants)
+            await SaveAsync(tenant);
 
-        var first = Now;
-        for (var count = 0; count < Faults.Length || Now < first.AddSeconds(MinNights); count++)
+        await UntilBilledAsync(nights: null);
+
+        var start = Now;
+        var first = FutureDate;
+        for (var count = 0; count < Faults.Length || Now < start.AddDays(MinNights); count++)
         {
             var (name, injectAsync) = Faults[count % Faults.Length];
             await injectAsync();
             _injected[name] = _injected.GetValueOrDefault(name) + 1;
             await UntilBilledAsync();
-            Report($"night {(Now - first).TotalSeconds}: recovered from one of the {name}");
+            Report($"night {(Now - start).Days}: recovered from one of the {name}");
         }
 
+        await ReleaseAsync();
         await EditScheduleAsync();
         await OutageAsync(nights: 6, Signal.Kill);
         await UntilBilledAsync();
 
-        var end = Now;
-        _required = [.. _calendar.ListRequired(first, end)];
-        await UntilAsync("every tenant has an invoice for each of its nights", () => !Missing.Any());
+        _required = [.. _calendar.GetRequired(first, last: FutureDate)];
+        await UntilAsync("every tenant has an invoice for each of its dates", () => !Missing.Any());
 
         var skipped = _all.Sum(replica => replica.CountLines("was already billed"));
-        Report($"{(end - first).TotalSeconds} nights, {_calendar.TenantCount} tenants, {_required.Count} invoices");
+        Report($"{(Now - start).Days} nights, {_calendar.TenantCount} tenants, {_required.Count} invoices");
         Report($"{skipped} runs found their record; {string.Join(", ", _injected.Select(f => $"{f.Value} {f.Key}"))}");
         Assert.NotEqual(0, skipped);
+        Assert.Contains(_invoices, each => BillingCalendar.FollowsGap(each.Night, _calendar[each.Tenant].TimeZone));
     }
 
     public async ValueTask DisposeAsync()
@@ -84,11 +136,13 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
         foreach (var replica in _all)
             await replica.DisposeAsync();
         await _database.DisposeAsync();
+        _clock.Dispose();
+        _folder.Dispose();
     }
 
     private static void Report(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
 
-    /// <summary>Meanwhile, one tenant joins, the previous one leaves, and one does both.</summary>
+    /// <summary>Meanwhile, one tenant joins, the previous one leaves, one does both, and one moves.</summary>
     private async Task OutageAsync(int nights, int signal)
     {
         foreach (var replica in _live)
@@ -97,37 +151,75 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
         await UntilAsync("all processes have exited", () => _live.TrueForAll(replica => replica.Process.HasExited));
         _live.Clear();
 
-        var start = Now;
-        var (early, late) = (start.AddSeconds(1 + (nights / 3)), start.AddSeconds(1 + (nights * 2 / 3)));
+        var early = FutureDate.AddDays(nights / 3);
+        var late = early.AddDays(nights / 3);
         var number = _calendar.TenantCount;
         await SaveAsync(_calendar[_newestTenant] with { Ends = late });
-        await SaveAsync(new($"visitor-{number}", Begins: early, Ends: late));
-        await SaveAsync(new(_newestTenant = $"newcomer-{number}", Begins: early));
+        await SaveAsync(new($"visitor-{number}", "America/New_York") { Begins = early, Ends = late });
+        await SaveAsync(new(_newestTenant = $"newcomer-{number}", "Europe/Berlin") { Begins = early });
+        await SaveNextZoneAsync();
 
-        await UntilAsync("the nights have passed", () => Now > start.AddSeconds(nights));
+        _clock.Advance(TimeSpan.FromDays(nights));
         await StartReplicasAsync();
     }
 
-    private Task SaveAsync(PartitionKey tenant)
+    private Task SaveAsync(Tenant tenant)
     {
         _calendar.Set(tenant);
         return _database.SaveAsync(tenant);
     }
 
+    private Task SaveNextZoneAsync()
+    {
+        var traveler = _calendar[Traveler];
+        _destinations.Enqueue(traveler.Zone!);
+        return SaveAsync(traveler with { Zone = _destinations.Dequeue() });
+    }
+
+    private async Task MoveAsync()
+    {
+        await SaveNextZoneAsync();
+        await UntilBilledAsync(nights: null);
+    }
+
+    /// <summary>The hold has reached the tenant's owner when the tenant has fallen far behind.</summary>
+    private async Task HoldAsync()
+    {
+        await SaveAsync(_calendar[Debtor] with { IsOnHold = true });
+        await UntilAsync("the tenant is no longer billed", () => !IsBilledAfter(Debtor, Now.AddDays(-8)), nights: null);
+        _invoicesBeforeHold = CountInvoices(Debtor);
+    }
+
+    private Task ReleaseAsync()
+    {
+        _invoicesBeforeHold = null;
+        return SaveAsync(_calendar[Debtor] with { IsOnHold = false });
+    }
+
     private async Task FailTenantAsync()
     {
         const string Tenant = "east";
-        var first = Now.AddSeconds(5);
-        var end = first.AddSeconds(5);
-        await _database.RejectInvoicesAsync(Tenant, first, end);
-        await UntilAsync("its later nights are not held back", () => _invoices.Contains(new(Tenant, end)));
+        var end = FutureDate.AddDays(5);
+        await _database.RejectInvoicesAsync(Tenant, FutureDate, end);
+        await UntilAsync(
+            "its later nights are not held back",
+            () => _invoices.Exists(invoice => invoice.For == new TenantDate(Tenant, end)),
+            nights: 10);
         await _database.AcceptInvoicesAsync();
     }
 
-    /// <summary>Replaces the replicas in a rolling update.</summary>
     private async Task EditScheduleAsync()
     {
-        _calendar.BeginEdit(Now);
+        _calendar.MoveTime();
+        await UpdateReplicasAsync();
+        _calendar.BeginThinning(Now);
+        await UpdateReplicasAsync();
+        _calendar.EndThinning(Now);
+    }
+
+    /// <summary>Replaces the replicas in a rolling update.</summary>
+    private async Task UpdateReplicasAsync()
+    {
         foreach (var replica in _live.ToList())
         {
             Signal.Send(replica.Process.Id, Signal.Terminate);
@@ -135,7 +227,6 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
         }
 
         await UntilBilledAsync();
-        _calendar.EndEdit(Now);
     }
 
     private async Task EndAsync(BillingStep step, int signal) =>
@@ -166,11 +257,12 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
     }
 
     /// <summary>Applies a fault to the next replica that reaches a step, before it receives the response.</summary>
-    private Task<BillingReplica> TrapAsync(BillingStep step, Action<BillingReplica, ProxiedConnection> inject)
+    private async Task<BillingReplica> TrapAsync(BillingStep step, Action<BillingReplica, ProxiedConnection> inject)
     {
         var trap = new Trap(step, inject);
         Volatile.Write(ref _trap, trap);
-        return trap.Victim.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await UntilAsync($"a replica has reached the step {step}", () => trap.Victim.Task.IsCompleted, nights: null);
+        return await trap.Victim.Task;
     }
 
     private void OnStep(BillingReplica replica, BillingStep step, ProxiedConnection connection)
@@ -187,7 +279,7 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
     {
         while (_live.Count < 3)
         {
-            _all.Add(new BillingReplica(application, $"node-{_all.Count}", _calendar.Schedule, _database, OnStep));
+            _all.Add(new(_application, $"node-{_all.Count}", _calendar.Schedule, _clock, _database, OnStep));
             _live.Add(_all[^1]);
         }
 
@@ -199,21 +291,40 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
             Patience);
     }
 
-    private Task UntilBilledAsync()
+    private int CountInvoices(string tenant) => _invoices.Count(invoice => invoice.Tenant == tenant);
+
+    /// <summary>An invoice counts only if it is in the tenant's current zone.</summary>
+    private bool IsBilledAfter(string tenant, DateTimeOffset time)
     {
-        var now = Now;
-        return UntilAsync("every tenant has been billed again", () =>
-            _calendar.ListActive().All(tenant => _invoices.Exists(each => each.Tenant == tenant && each.Night > now)));
+        var zone = _calendar[tenant].TimeZone;
+        return _invoices.Exists(
+            each => each.Tenant == tenant && each.Night > time && each.Night.Offset == zone.GetUtcOffset(each.Night));
     }
 
-    private async Task UntilAsync(string description, Func<bool> condition)
+    private Task UntilBilledAsync(int? nights = NightsPerWait)
     {
+        var now = Now;
+        return UntilAsync(
+            "every tenant has been billed again",
+            () => _calendar.GetActive().All(tenant => IsBilledAfter(tenant.Name, now)),
+            nights);
+    }
+
+    /// <param name="description">The condition, for a failure's message.</param>
+    /// <param name="condition">Checks the invoices that were last read.</param>
+    /// <param name="nights">The most nights that pass meanwhile, or null for no limit.</param>
+    private async Task UntilAsync(string description, Func<bool> condition, int? nights = NightsPerWait)
+    {
+        var end = nights is null ? DateTimeOffset.MaxValue : Now.AddDays(nights.Value);
         // Faster polling would take the processor from the replicas.
         using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         await Wait.UntilAsync(PollAsync, description, Describe, Patience);
 
         async Task<bool> PollAsync()
         {
+            if (Now < end)
+                _clock.Advance(TimePerPoll);
+
             await polls.WaitForNextTickAsync();
             await ReadInvoicesAsync();
             return condition();
@@ -223,16 +334,18 @@ internal sealed class BillingScenario(string application, string kind) : IAsyncD
     private async Task ReadInvoicesAsync()
     {
         _invoices = await _database.ReadInvoicesAsync();
-        if (_invoices.CountBy(invoice => invoice).FirstOrDefault(count => count.Value > 1).Key is { } duplicate)
-            Assert.Fail($"{DuplicateMessage}: {duplicate}");
+        if (_invoices.GroupBy(invoice => invoice.For).FirstOrDefault(same => same.Count() > 1) is { } duplicates)
+            Assert.Fail($"{DuplicateMessage}: {string.Join(" and ", duplicates)}");
 
-        Assert.DoesNotContain(_invoices, invoice => !_calendar.Allows(invoice));
+        Assert.DoesNotContain(_invoices, invoice => !_calendar.Allows(invoice, Now));
+        if (_invoicesBeforeHold is { } count)
+            Assert.True(CountInvoices(Debtor) == count, $"The tenant '{Debtor}' was billed while it was on hold.");
     }
 
     private string Describe()
     {
         var output = _live.SelectMany(each => each.Process.Output.TakeLast(60).Concat(each.Process.Errors));
-        return string.Join('\n', Missing.Take(50).Select(invoice => $"Missing: {invoice}").Concat(output));
+        return string.Join('\n', Missing.Take(50).Select(date => $"Missing: {date}").Concat(output));
     }
 
     private sealed record Trap(BillingStep Step, Action<BillingReplica, ProxiedConnection> Inject)

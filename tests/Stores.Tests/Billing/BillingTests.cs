@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Billing;
 public abstract class BillingTests(string kind)
 {
     [Fact]
-    public async Task Each_tenant_has_exactly_one_invoice_for_each_of_its_nights_without_an_operator()
+    public async Task Each_tenant_has_exactly_one_invoice_for_each_local_date_without_an_operator()
     {
         await using var scenario = new BillingScenario("Billing", kind);
         await scenario.RunAsync();
