@@ -43,7 +43,7 @@ public static partial class PartitionElectionExtensions
         AddService<TService>(builder, count, null, configure);
 
     /// <summary>
-    /// Adds a hosted service with one instance and scope for each key that the application lists.
+    /// Adds a hosted service with one instance and scope for each key that the application returns.
     /// The partitions are spread evenly over the nodes, and each has one owner at a time.
     /// </summary>
     /// <remarks>
@@ -53,7 +53,7 @@ public static partial class PartitionElectionExtensions
     /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
     /// <param name="builder">The election.</param>
     /// <param name="keys">
-    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// Returns the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
     /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
     /// </param>
     /// <param name="configure">Configures the options.</param>
@@ -89,7 +89,7 @@ public static partial class PartitionElectionExtensions
         AddJob<TJob>(builder, count, null, configure);
 
     /// <summary>
-    /// Adds a job that runs on its schedule once for each key that the application lists, on that
+    /// Adds a job that runs on its schedule once for each key that the application returns, on that
     /// partition's owner. <see cref="JobContext.Partition"/> identifies the partition.
     /// </summary>
     /// <typeparam name="TJob">
@@ -98,7 +98,7 @@ public static partial class PartitionElectionExtensions
     /// </typeparam>
     /// <param name="builder">The election.</param>
     /// <param name="keys">
-    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// Returns the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
     /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
     /// </param>
     /// <param name="configure">Configures the options.</param>
@@ -136,14 +136,14 @@ public static partial class PartitionElectionExtensions
         Add(builder, CreateJob(name, schedule, run, retry), count, null, configure);
 
     /// <summary>
-    /// Adds a function that runs on a schedule once for each key that the application lists, on that
+    /// Adds a function that runs on a schedule once for each key that the application returns, on that
     /// partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
     /// </summary>
     /// <param name="builder">The election.</param>
     /// <param name="name">The name of the job: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
     /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
     /// <param name="keys">
-    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// Returns the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
     /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
     /// </param>
     /// <param name="run">Runs the job once for <see cref="JobContext.Partition"/>.</param>
@@ -190,14 +190,14 @@ public static partial class PartitionElectionExtensions
         builder.AddPartitionedJob(name, schedule, count, (JobFunction)run, configure, retry);
 
     /// <summary>
-    /// Adds a function that returns a <see cref="JobOutcome"/>, and runs on a schedule once for each listed key,
+    /// Adds a function that returns a <see cref="JobOutcome"/>, and runs on a schedule once for each key,
     /// on that partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
     /// </summary>
     /// <param name="builder">The election.</param>
     /// <param name="name">The name of the job: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
     /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
     /// <param name="keys">
-    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// Returns the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
     /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
     /// </param>
     /// <param name="run">Runs the job once for <see cref="JobContext.Partition"/>.</param>
