@@ -33,7 +33,8 @@ public sealed class KeyTimesTests
             Assert.Equal(Nights(4, 7), job.BillsOf("visits"));
             Assert.Equal(Nights(3, 11), job.BillsOf("imported"));
             Assert.Equal([11], job.BillsOf("booked"));
-            Assert.Empty(await job.UnfinishedAsync());
+            Assert.Equal(Nights(0, 2), await job.UnfinishedAsync());
+            Assert.Equal("imported", Assert.Single(job.Reports).Key);
             Assert.Equal("", await Deployment.HealthOfAsync(cluster.Replicas[0]));
         });
 
@@ -71,6 +72,7 @@ public sealed class KeyTimesTests
             await job.UntilAsync(4.5);
 
             Assert.Equal(expected, job.BillsOf("tenant"));
+            Assert.Equal(Nights(0, 4).Except(expected), await job.UnfinishedAsync());
         });
 
     [Theory]

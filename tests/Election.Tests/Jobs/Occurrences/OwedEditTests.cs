@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Jobs.Occurrences;
 public sealed class OwedEditTests
 {
     [Fact]
-    public void A_date_is_billed_once_if_both_of_its_occurrences_have_failed() => Deployment.Run(async cluster =>
+    public void A_date_is_billed_once_if_it_still_fails_at_its_new_time() => Deployment.Run(async cluster =>
     {
         var job = await StartAsync(cluster);
         job.Fails = (_, _) => true;
@@ -16,10 +16,11 @@ public sealed class OwedEditTests
         await job.RollAsync();
         await job.UntilAsync(1.1);
 
-        job.Fails = (_, night) => night == 1 && job.Bills.Count == 0;
+        job.Fails = (_, _) => false;
         await job.UntilAsync(1.5);
 
         Assert.Equal([0], job.BillsOf("other"));
+        Assert.All(job.Starts, start => Assert.Equal(0, start.Night));
         Assert.True(await job.StateAsync() is { UnfinishedCount: 0, OwedCount: 0 });
     });
 
@@ -40,6 +41,39 @@ public sealed class OwedEditTests
             Assert.Equal(["late"], selection.OmittedKeys);
             Assert.Empty(job.BillsOf("late"));
         });
+
+    [Fact]
+    public void A_job_that_becomes_daily_lists_and_reports_what_it_owed() => Deployment.Run(async cluster =>
+    {
+        var job = new Tenants(cluster) { RunsEveryOccurrence = true };
+        await job.StartAsync();
+        await job.UntilAsync(0.5);
+
+        await job.OutageUntilAsync(3.5, () => job.Expression = DailyAt(job[4]));
+        await job.UntilAsync(4.5);
+
+        Assert.Equal([0, 4], job.BillsOf());
+        Assert.Equal(Nights(1, 3), await job.UnfinishedAsync());
+        Assert.Equal(3, Assert.Single(job.Reports).MissedCount);
+    });
+
+    [Fact]
+    public void What_a_paused_job_owes_is_listed_when_the_option_is_removed() => Deployment.Run(async cluster =>
+    {
+        var job = new Tenants(cluster) { RunsEveryOccurrence = true, Expression = "*/10 * * * *" };
+        await job.StartAsync();
+        await job.Node.PauseJobAsync(Name);
+        await job.UntilAsync(1.01);
+        var owed = await job.UnfinishedAsync();
+
+        job.RunsEveryOccurrence = false;
+        await job.RollAsync();
+        await job.Node.ResumeJobAsync(Name);
+        await job.UntilAsync(2);
+
+        Assert.InRange(owed.Count, 6, 7);
+        Assert.Equal(owed, await job.UnfinishedAsync());
+    });
 
     private static async Task<Tenants> StartAsync(Deployment cluster)
     {

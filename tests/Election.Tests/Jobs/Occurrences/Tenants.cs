@@ -36,6 +36,8 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
 
     public Func<string, double, bool> Fails { get; set; } = (_, _) => false;
 
+    public Func<double, bool> Skips { get; set; } = _ => false;
+
     public List<(string Key, double Night, int Attempt)> Starts { get; } = [];
 
     public List<(string Key, double Night)> Bills { get; } = [];
@@ -105,7 +107,7 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
         ? throw new IOException("The database is starting.")
         : Task.FromResult<IEnumerable<PartitionKey>>([.. Keys]);
 
-    private async Task RunAsync(JobContext context, CancellationToken token)
+    private async Task<JobOutcome> RunAsync(JobContext context, CancellationToken token)
     {
         var (key, night) = (context.Partition?.Key ?? "", NightOf(context.Occurrence));
         Starts.Add((key, night, context.Attempt));
@@ -113,6 +115,10 @@ internal sealed class Tenants(Deployment cluster, params string[] keys)
         if (Fails(key, night))
             throw new IOException("No route.");
 
+        if (Skips(night))
+            return JobOutcome.Skipped("The shop is closed.");
+
         Bills.Add((key, night));
+        return JobOutcome.Done;
     }
 }

@@ -89,36 +89,105 @@ public sealed class ScheduleEditTests
     });
 
     [Theory]
-    [InlineData("0 2 * * *", "0 3 * * *", true, new[] { 3.0 })]
-    [InlineData("0 2,14 * * *", "0 3 * * *", false, new[] { 2.0, 3 })]
-    [InlineData("0 2 * * *", "0 3,15 * * *", false, new[] { 2.0, 3 })]
-    public void A_later_time_runs_after_a_failure_or_if_a_schedule_is_more_frequent(
-        string before, string after, bool fails, double[] expected) => Deployment.Run(async cluster =>
+    [InlineData("0 2,14 * * *", "0 3 * * *")]
+    [InlineData("0 2 * * *", "0 3,15 * * *")]
+    public void A_later_time_runs_if_a_schedule_is_more_frequent(string before, string after) =>
+        Deployment.Run(async cluster =>
         {
             var job = await Job.StartAsync(cluster, before);
-            job.FailsAtTwo = fails;
             await job.UntilAsync(hours: 2.5);
 
             await job.EditAsync(after);
             await job.UntilAsync(hours: 4);
 
-            Assert.Equal(expected, job.Billed);
+            Assert.Equal([2, 3], job.Billed);
         });
 
     [Theory]
-    [InlineData("0 22 * * *", 1)]
-    [InlineData("0 1 * * *", 2)]
-    public void The_dates_are_those_of_the_new_time_zone(string expression, int bills) =>
+    [InlineData("retries")]
+    [InlineData("no retries")]
+    [InlineData("window")]
+    [InlineData("canceled")]
+    public void The_new_time_continues_the_failed_run_of_its_date(string kind) => Deployment.Run(async cluster =>
+    {
+        var job = new Job(cluster, "0 2 * * *", isPartitioned: false)
+        {
+            FailsUntil = 3,
+            Retry = kind == "no retries" ? JobRetry.Never : JobRetry.Default,
+            Window = kind == "window" ? TimeSpan.FromMinutes(10) : null,
+        };
+        await job.StartAsync();
+        await job.UntilAsync(hours: 2.5);
+        if (kind == "canceled")
+            await cluster.Replicas[0].Node.CancelJobAsync(Job.Name);
+
+        await job.EditAsync("0 3 * * *");
+        await job.UntilAsync(hours: 2.9);
+        await cluster.RollAsync(job.Add);
+        await job.UntilAsync(hours: 3.01);
+        Assert.Equal([2], job.Billed);
+
+        await job.UntilAsync(hours: 4);
+        Assert.Equal([2], job.Billed);
+        Assert.Empty((await job.StateAsync()).UnfinishedRuns);
+        Assert.Equal("", await Deployment.HealthOfAsync(cluster.Replicas[0]));
+    });
+
+    [Theory]
+    [InlineData("dismissed")]
+    [InlineData("paused")]
+    public void The_new_time_does_not_continue_what_an_operator_has_stopped(string kind) =>
         Deployment.Run(async cluster =>
         {
-            var job = await Job.StartAsync(cluster, "0 1 * * *");
-            await job.UntilAsync(hours: 1.5);
+            var job = new Job(cluster, "0 2 * * *", isPartitioned: false) { FailsUntil = 3, Retry = JobRetry.Never };
+            await job.StartAsync();
+            await job.UntilAsync(hours: 2.5);
+            if (kind == "dismissed")
+                await cluster.Replicas[0].Node.DismissUnfinishedRunsAsync(Job.Name, RunFilter.All);
+            else
+                await cluster.Replicas[0].Node.PauseJobAsync(Job.Name);
 
-            await job.EditAsync(expression, "America/New_York");
-            await job.UntilAsync(hours: 7);
+            await cluster.DelayAsync(10);
+            await job.EditAsync("0 3 * * *");
+            await job.UntilAsync(hours: 3.5);
+            await cluster.Replicas[0].Node.ResumeJobAsync(Job.Name);
+            await job.UntilAsync(hours: 4);
 
-            // In New York, the first run was in the evening of the day before.
-            Assert.Equal(bills, job.Billed.Count);
+            Assert.Empty(job.Billed);
+            Assert.Equal(kind == "paused" ? 1 : 0, (await job.StateAsync()).UnfinishedCount);
+        });
+
+    [Fact]
+    public void A_failed_extra_run_of_a_new_job_is_continued_at_the_new_time() => Deployment.Run(async cluster =>
+    {
+        var job = new Job(cluster, "30 0 * * *", isPartitioned: false) { FailsUntil = 3, Retry = JobRetry.Never };
+        await job.StartAsync();
+        await cluster.Replicas[0].Node.RunJobAsync(Job.Name);
+        await job.UntilAsync(hours: 2);
+
+        await job.EditAsync("0 3 * * *");
+        await job.UntilAsync(hours: 4);
+
+        Assert.Equal([0.5], job.Billed);
+        Assert.Empty((await job.StateAsync()).UnfinishedRuns);
+    });
+
+    [Theory]
+    [InlineData("0 1 * * *", "America/New_York", 1.5)]
+    [InlineData("55 23 * * *", "Europe/Berlin", 24.5)]
+    [InlineData("0 1 * * *", "Asia/Tokyo", 20)]
+    public void Another_time_zone_bills_each_date_once(string expression, string zone, double editedAt) =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Job(cluster, expression, isPartitioned: false) { Owes = true, FailsUntil = editedAt + 0.2 };
+            await job.StartAsync();
+            await job.UntilAsync(editedAt);
+
+            await job.EditAsync(expression, zone);
+            await job.UntilAsync(hours: zone == "Europe/Berlin" ? 47 : 32);
+
+            Assert.Equal([0, 1], job.Occurrences.Select(time => (time.Date - job.Midnight.Date).Days).Order());
+            Assert.Equal(TimeSpan.Zero, job.Occurrences.Min().Offset);
         });
 
     [Theory]
@@ -153,18 +222,39 @@ public sealed class ScheduleEditTests
         public DateTimeOffset Midnight { get; } = new(cluster.Now.UtcDateTime.AddHours(23.5).Date, TimeSpan.Zero);
 
         /// <summary>The occurrence of each success, in hours since <see cref="Midnight"/>.</summary>
-        public List<double> Billed { get; } = [];
+        public List<double> Billed => Occurrences.ConvertAll(time => (time - Midnight).TotalHours);
+
+        public List<DateTimeOffset> Occurrences { get; } = [];
 
         public double Seconds { get; set; } = 1;
 
-        public bool FailsAtTwo { get; set; }
+        /// <summary>The hour before which every attempt throws.</summary>
+        public double FailsUntil { get; init; }
+
+        public JobRetry Retry { get; init; } = JobRetry.Default;
+
+        public TimeSpan? Window { get; init; }
+
+        public bool Owes { get; init; }
+
+        private JobSchedule Schedule => this switch
+        {
+            { Window: { } window } => _schedule.StartWithin(window),
+            { Owes: true } => _schedule.RunEveryOccurrence(),
+            _ => _schedule,
+        };
 
         public static async Task<Job> StartAsync(Deployment cluster, string expression, bool isPartitioned = false)
         {
             var job = new Job(cluster, expression, isPartitioned);
-            await job.UntilAsync(hours: 0.9);
-            await cluster.StartAsync(job.Add);
+            await job.StartAsync();
             return job;
+        }
+
+        public async Task StartAsync()
+        {
+            await UntilAsync(hours: 0.9);
+            await cluster.StartAsync(Add);
         }
 
         public Task UntilAsync(double hours) =>
@@ -177,8 +267,8 @@ public sealed class ScheduleEditTests
         }
 
         public void Add(ElectionBuilder election) => _ = isPartitioned
-            ? election.AddPartitionedJob(Name, _schedule, 1, RunAsync)
-            : election.AddLeaderJob(Name, _schedule, RunAsync);
+            ? election.AddPartitionedJob(Name, Schedule, 1, RunAsync)
+            : election.AddLeaderJob(Name, Schedule, RunAsync, Retry);
 
         public async Task<JobState> StateAsync()
         {
@@ -193,10 +283,10 @@ public sealed class ScheduleEditTests
         private async Task RunAsync(JobContext context, CancellationToken token)
         {
             await cluster.DelayAsync(Seconds, token);
-            if (FailsAtTwo && context.Occurrence.Hour == 2)
+            if (cluster.Now < Midnight.AddHours(FailsUntil))
                 throw new IOException("No route.");
 
-            Billed.Add((context.Occurrence - Midnight).TotalHours);
+            Occurrences.Add(context.Occurrence);
         }
     }
 }

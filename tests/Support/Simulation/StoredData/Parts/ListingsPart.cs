@@ -8,7 +8,7 @@ namespace AspireElection.Tests.StoredData.Parts;
 /// <summary>
 /// A job that runs every occurrence, and whose keys were the same after a downtime, so that the time of the last
 /// listing is stored apart from the plan. Without that time, a key that the first leader imports would run for the
-/// whole downtime.
+/// whole downtime, instead of listing it.
 /// </summary>
 internal sealed class ListingsPart : FixturePart
 {
@@ -55,6 +55,7 @@ internal sealed class ListingsPart : FixturePart
     {
         var next = NewYear(leader.LastYear + 1);
         await leader.UntilKeyAsync(Job, Imported, "waits for the next year", state => state.NextRun == next);
-        Assert.Empty(await leader.ListUnfinishedAsync(Job, Imported));
+        var unfinished = await leader.ListUnfinishedAsync(Job, Imported);
+        Assert.Equal(leader.LastYear - 2001, unfinished.Count(run => !run.IsOwed));
     }
 }
