@@ -12,6 +12,8 @@ internal static partial class JobLog
     public const int MissedRunsId = 87;
     public const int ServiceLoopEndedId = 88;
     public const int RecordUnreadableId = 176;
+    public const int OccurrencesListedId = 283;
+    public const int KeyZoneUnknownId = 284;
 
     [LoggerMessage(
         29,
@@ -49,11 +51,12 @@ internal static partial class JobLog
         "edited and the same date already has a run")]
     public static partial void GivenUp(ILogger logger, string election, string job, DateTimeOffset scheduledTime);
 
-    [LoggerMessage(283, LogLevel.Warning,
+    [LoggerMessage(OccurrencesListedId, LogLevel.Warning,
         "Election '{Election}': job '{Job}' has listed occurrences that do not run by themselves. {Reason}")]
     public static partial void OccurrencesListed(ILogger logger, string election, string job, string reason);
 
-    [LoggerMessage(284, LogLevel.Error, "Election '{Election}': job '{Job}' does not run for this key. {Reason}")]
+    [LoggerMessage(KeyZoneUnknownId, LogLevel.Error,
+        "Election '{Election}': job '{Job}' does not run for this key. {Reason}")]
     public static partial void KeyZoneUnknown(ILogger logger, string election, string job, string reason);
 
     [LoggerMessage(116, LogLevel.Warning,

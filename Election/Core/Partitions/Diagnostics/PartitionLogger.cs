@@ -31,6 +31,7 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
             eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
                 or JobLog.RetriesExhaustedId or JobLog.RecordUnreadableId or JobLog.MissedId
                 or JobLog.MissedRunsId or JobLog.CanceledId or JobLog.ServiceLoopEndedId
+                or JobLog.OccurrencesListedId or JobLog.KeyZoneUnknownId
                 or ServiceLog.StoppedApplicationId or FenceLog.EndedId or FenceLog.RefusedId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)

@@ -38,7 +38,8 @@ public sealed class CatchUpTests
 
             var listed = await job.Node.GetUnfinishedRunsAsync(Tenants.Name).CountAsync(run => !run.IsOwed);
             Assert.Equal(187 - 70, job.Bills.Count);
-            Assert.Equal(70 - OccurrenceSet.MaxRanges, listed);
+            // The occurrences without an attempt needed a range too.
+            Assert.Equal(70 - (OccurrenceSet.MaxRanges - 1), listed);
             Assert.Equal(listed, job.Reports.Sum(report => report.MissedCount));
             Assert.Contains(cluster.Replicas[0].Log, line => line.Contains("64 separate", StringComparison.Ordinal));
         });

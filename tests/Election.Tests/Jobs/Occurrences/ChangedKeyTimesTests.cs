@@ -17,6 +17,7 @@ public sealed class ChangedKeyTimesTests
 
         job.Keys.Add(new(Key, Begins: job[0.7]));
         await job.UntilAsync(2.6);
+        var warned = cluster.Replicas[0];
         await job.RollAsync();
         await job.UntilAsync(3.5);
 
@@ -24,6 +25,7 @@ public sealed class ChangedKeyTimesTests
         Assert.Equal([1, 2], await job.UnfinishedAsync());
         var report = Assert.Single(job.Reports);
         Assert.Equal((Key, job[2], 2), (report.Key, report.ScheduledTime, report.MissedCount));
+        Assert.Contains(warned.Log, line => line.Contains("time of the import", StringComparison.Ordinal));
         Assert.Equal("", await Deployment.HealthOfAsync(cluster.Replicas[0]));
 
         await job.Node.RetryUnfinishedRunsAsync(Name, RunFilter.All);

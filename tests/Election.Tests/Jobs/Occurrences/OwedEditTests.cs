@@ -35,7 +35,7 @@ public sealed class OwedEditTests
             await job.RollAsync();
 
             var selection = await job.Node.RunAllPartitionsAsync(Name);
-            await job.Node.RunPartitionAsync(Name, "late");
+            await Assert.ThrowsAsync<InvalidOperationException>(() => job.Node.RunPartitionAsync(Name, "late"));
             await cluster.DelayAsync(60);
 
             Assert.Equal(["late"], selection.OmittedKeys);

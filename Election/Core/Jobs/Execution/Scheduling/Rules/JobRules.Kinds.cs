@@ -33,6 +33,11 @@ internal static partial class JobRules
             return past;
 
         var first = other.PartlyServedFrom ?? position;
-        return past with { Plan = past.Plan with { Schedule = schedule.ToString(), Scheduled = first } };
+        // A key in another zone may still have the time of the other kind's last date ahead.
+        var served = schedule.IsAtMostDaily(first)
+            ? schedule.LatestOccurrence(first.AddTicks(-1))
+            : (DateTimeOffset?)null;
+        var plan = past.Plan with { Schedule = schedule.ToString(), Scheduled = first, LastServed = served };
+        return past with { Plan = plan };
     }
 }
