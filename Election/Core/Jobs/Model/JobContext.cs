@@ -32,8 +32,8 @@ public sealed class JobContext
 
     /// <summary>
     /// Gets the time that this run is for, which stays the same across retries, handovers and crashes. For a cron job,
-    /// it is the occurrence, with the offset of its time zone, and the latest one if several were missed. A request
-    /// that serves an unfinished occurrence keeps its time, until the next occurrence replaces it.
+    /// it is the occurrence, with the offset of the zone in which it was due, and the latest one if several were
+    /// missed. A request that serves an unfinished occurrence keeps its time, until the next occurrence replaces it.
     /// </summary>
     /// <remarks>
     /// For other runs, it is when they became due or were requested, so it does not identify their work; see

@@ -8,7 +8,7 @@ public sealed class FailedRun
 
     /// <summary>
     /// Gets the key of the partition, such as a tenant. The value is null if the job is not partitioned, and for
-    /// misses, which are reported once for all keys.
+    /// the misses of an outage, which are reported once for all keys.
     /// </summary>
     public string? Key { get; init; }
 
@@ -16,8 +16,8 @@ public sealed class FailedRun
     public required DateTimeOffset ScheduledTime { get; init; }
 
     /// <summary>
-    /// Gets the number of occurrences through <see cref="ScheduledTime"/> that were missed, or that a removed key has
-    /// left unfinished. The value is 0 for a run that has failed.
+    /// Gets the number of occurrences through <see cref="ScheduledTime"/> that were listed together, or that a removed
+    /// key has left unfinished. The value is 0 for a run that has failed.
     /// </summary>
     public long MissedCount { get; init; }
 

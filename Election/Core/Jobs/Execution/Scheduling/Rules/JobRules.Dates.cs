@@ -46,7 +46,7 @@ internal static partial class JobRules
     private static bool IsDateServed(JobPlan plan, DateTimeOffset occurrence, DateTimeOffset now)
     {
         // A date in the future was served by a clock that was ahead.
-        if (plan is not { Edit: not null, LastServed: { } served } || served > now)
+        if (plan is not { Edit: not null, LastServed: { } served } || served - now > Moment.MaxClockSkew)
             return false;
 
         return occurrence.Date <= served.Date && plan.Schedule.IsAtMostDaily(occurrence);

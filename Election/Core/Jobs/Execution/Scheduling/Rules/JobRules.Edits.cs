@@ -11,7 +11,7 @@ internal static partial class JobRules
 
         // A key may have ended before the edited schedule was due.
         var latest = plan.Schedule.ToLocal(plan.Schedule.LatestOccurrence(time));
-        return IsDateServed(plan, latest, time) ? plan.LastServed!.Value : latest;
+        return plan.LastServed <= time && IsDateServed(plan, latest, time) ? plan.LastServed!.Value : latest;
     }
 
     /// <summary>Returns the last edit if no occurrence of the edited schedule has been due until a time.</summary>

@@ -2,7 +2,7 @@ using static System.FormattableString;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Occurrences of a job that runs every one, which the rules have listed although no run has ended.</summary>
+/// <summary>Occurrences that the rules have listed although they were to run, and no run has ended.</summary>
 /// <param name="Cause">Why they do not run by themselves.</param>
 /// <param name="First">The earliest of them.</param>
 /// <param name="Last">The latest of them.</param>
