@@ -11,7 +11,7 @@ namespace AspireElection.Tests.Page;
 public sealed class InvoiceTests
 {
     private const int PeriodSeconds = 5;
-    private const string PastNight = "8 Jan 2020 08:05 UTC";
+    private const string PastNight = "8 Jan 2020 08:05 Europe/Berlin";
 
     private static readonly string[] s_tenants = ["contoso", "fabrikam", "northwind"];
     private static readonly Regex s_twoOwedEach = new(@"\b([6-9]|\d\d+) owed runs");

@@ -10,7 +10,7 @@ public sealed class PostgresInvoiceTests(RedisRun run)
     [Fact]
     public async Task An_occurrence_that_runs_twice_creates_one_invoice()
     {
-        const string Night = "8 Jan 2020 08:05 UTC";
+        const string Night = "8 Jan 2020 03:05 America/New_York";
         await using var browser = await run.OpenSettledAsync();
         var page = browser.Page;
         await page.Locator(".jobs").GetByRole(AriaRole.Link, new() { Name = "invoices" }).ClickAsync();

@@ -37,7 +37,8 @@ public sealed class JobCommandPageTests : PageTestBase
     [Fact, Suite(TestSuite.Slow)]
     public async Task The_time_and_key_of_an_occurrence_are_stored_and_refusals_are_explained()
     {
-        const string Night = "2020-01-01T04:00:00+02:00";
+        // The key contoso is in New York, and fabrikam in Berlin.
+        const string Night = "2020-01-01T09:00:00+02:00";
         var worker = Own(new WorkerProcess(
             $"--lock-dir \"{Folder}\" --node-id n1 --lease-duration 10s",
             $"ELECTION_ADMIN_TOKEN={WorkersToken}",
@@ -56,9 +57,9 @@ public sealed class JobCommandPageTests : PageTestBase
             "no unfinished run", await SendAsync(HttpStatusCode.Conflict, "dismiss-job", job: $"invoices/{Night}"));
 
         await SendAsync(HttpStatusCode.SeeOther, Run, Night, key: "contoso");
-        Assert.Equal(["contoso"], await ListRequestedAsync());
-        await SendAsync(HttpStatusCode.SeeOther, Run, Night);
-        Assert.Equal(["contoso", "fabrikam"], await ListRequestedAsync());
+        Assert.Equal(["contoso"], await ListRequestedAsync(hourInUtc: 7));
+        await SendAsync(HttpStatusCode.SeeOther, Run, "2020-01-01T01:00:00Z");
+        Assert.Equal(["fabrikam"], await ListRequestedAsync(hourInUtc: 1));
 
         async Task<string> SendAsync(
             HttpStatusCode expected, string command, string time = "", string key = "", string job = "invoices")
@@ -72,11 +73,11 @@ public sealed class JobCommandPageTests : PageTestBase
             return Regex.Match(await response.Content.ReadAsStringAsync(), "(?<=<h1>.* failed: ).*").Value;
         }
 
-        async Task<IEnumerable<string>> ListRequestedAsync()
+        async Task<IEnumerable<string>> ListRequestedAsync(int hourInUtc)
         {
             var request = (await JobCommands.ReadOrNoneAsync(Files, Election, default))
                 .BackfillsOf("invoices").Requests[^1];
-            Assert.Equal(new DateTimeOffset(2020, 1, 1, 2, 0, 0, TimeSpan.Zero), request.At);
+            Assert.Equal(new DateTimeOffset(2020, 1, 1, hourInUtc, 0, 0, TimeSpan.Zero), request.At);
             string[] tenants = ["contoso", "fabrikam"];
             return tenants.Where(tenant => request.AppliesTo(tenant, existed: false));
         }

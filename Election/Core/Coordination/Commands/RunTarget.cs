@@ -10,11 +10,8 @@ internal sealed record RunTarget(PartitionKey? Source, ObservedJob Observed, Job
 {
     public string? Key => Source?.Key;
 
-    /// <summary>A zone that the record has is known to the owner, even if this node lacks it.</summary>
-    public bool HasUnknownZone => Source?.TimeZone is { } zone &&
-        Observed.Record.State is not { HasCronSchedule: false } &&
-        Observed.Record.State?.Schedule.EndsWith($" {zone}", StringComparison.Ordinal) != true &&
-        !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _);
+    /// <summary>Whether the key of a cron job has a time zone that neither this node nor its record knows.</summary>
+    public bool HasUnknownZone { get; private init; }
 
     /// <summary>Why a command for all partitions omits the key at any time, or null.</summary>
     public Omission? Obstacle => this switch
@@ -46,16 +43,18 @@ internal sealed record RunTarget(PartitionKey? Source, ObservedJob Observed, Job
             .FirstOrDefault(text => text is not null);
         var ofJob = inJobZone is null ? ownCron : recorded[inJobZone];
         var byKey = observed.ToDictionary(each => each.Commands.Key!);
+        var isCron = recorded.Count == 0 ? ownCron is not null : recorded.Keys.Any(JobSchedule.IsCronText);
         return [.. keys.Select(Describe)];
 
         RunTarget Describe(PartitionKey key)
         {
             var job = byKey.GetValueOrDefault(key.Key) ?? ObservedJob.Of(state: null, commandsFor(key.Key));
-            if (ScheduleTextOf(job) is { } text)
-                return new(key, job, recorded[text]);
-
+            var text = ScheduleTextOf(job);
             var expression = key.TimeZone is null ? ofJob : ofJob ?? recorded.Values.FirstOrDefault();
-            return new(key, job, expression?.InZone(key.TimeZone));
+            return new(key, job, text is null ? expression?.InZone(key.TimeZone) : recorded[text])
+            {
+                HasUnknownZone = isCron && key.TimeZone is { } zone && !IsKnown(zone, text),
+            };
         }
     }
 
@@ -85,6 +84,11 @@ internal sealed record RunTarget(PartitionKey? Source, ObservedJob Observed, Job
         for (; time <= times.Through; time = schedule.NextAfter(time.Value))
             yield return new(Key, schedule.Zone!, time.Value);
     }
+
+    /// <summary>The owner knows the zone of a recorded schedule, even if this node lacks it.</summary>
+    private static bool IsKnown(string zone, string? recordedSchedule) =>
+        recordedSchedule?.EndsWith($" {zone}", StringComparison.Ordinal) == true ||
+        TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _);
 
     private static string? ScheduleTextOf(ObservedJob job) => job.Record.State?.Schedule;
 }

@@ -19,7 +19,7 @@ internal static class MapBuilder
         {
             IsPaused = commands.IsPaused,
             Pause = commands.IsPaused ? commands.Pause : null,
-            IsDisabled = commands.Disabling is { IsPaused: true },
+            DisabledAt = commands.DisabledAt,
             ResumedAt = changes.Max(change => change is { IsPaused: false } ? change.At : (DateTimeOffset?)null),
             Moves = plan?.Moves ?? [],
             Nodes = members,
@@ -27,7 +27,7 @@ internal static class MapBuilder
             Plan = plan,
             RemovedKeys = [.. removedKeys.Order(StringComparer.Ordinal)],
             HasKeyError = plan?.KeyError is not null,
-            Problems = plan is null || commands.Disabling is { IsPaused: true } ? [] : [.. FindProblems(plan, members)],
+            Problems = plan is null || commands.DisabledAt is not null ? [] : [.. FindProblems(plan, members)],
         };
 
         PartitionState Describe(int slot, int index)

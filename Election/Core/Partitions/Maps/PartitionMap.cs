@@ -55,7 +55,10 @@ public sealed class PartitionMap
     /// <inheritdoc cref="JobView.Pause"/>
     internal PauseCommand? Pause { get; init; }
 
-    internal bool IsDisabled { get; init; }
+    /// <inheritdoc cref="Commands.DisabledAt"/>
+    internal DateTimeOffset? DisabledAt { get; init; }
+
+    internal bool IsDisabled => DisabledAt is not null;
 
     /// <inheritdoc cref="JobView.ResumedAt"/>
     internal DateTimeOffset? ResumedAt { get; init; }

@@ -98,9 +98,7 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
             return null;
 
         var now = (StoreCapabilities.Of(ledger).JobClock ?? clock).GetUtcNow();
-        if (!map.IsDisabled)
-            state = state.WithOwedAt(now);
-
+        state = state.WithOwedAt(now, map.DisabledAt);
         // Only an owner records when a key's pause has ended, and no success is missing from before that.
         if (record.Control.IsKeyPaused)
             state = state.WithoutDeadline();

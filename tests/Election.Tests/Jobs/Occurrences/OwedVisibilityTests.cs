@@ -86,6 +86,22 @@ public sealed class OwedVisibilityTests
             Assert.All(owed.Rows, row => Assert.Equal("a, b", $"{row.Keys}"));
         });
 
+    [Fact]
+    public void A_partitioned_job_that_is_disabled_owes_only_what_came_due_before() => Deployment.Run(async cluster =>
+    {
+        var job = new Tenants(cluster, "a") { RunsEveryOccurrence = true };
+        var worker = await job.StartAsync();
+        await job.UntilAsync(0.5);
+        await cluster.StopAsync(worker);
+        await job.UntilAsync(1.5);
+
+        await job.StartAsync($"Jobs:{Tenants.Name}:Enabled=false");
+        await job.UntilAsync(3.5);
+
+        Assert.Equal([1], await job.UnfinishedAsync());
+        Assert.Equal(1, (await job.StateAsync()).OwedCount);
+    });
+
     private static Task<WorkReport> ReportAsync(Candidate node) =>
         new WorkReporter(node, node.Work, new(node.Context.Clock)).CreateAsync(withRows: true);
 }

@@ -214,6 +214,17 @@ public sealed class ZonedCommandTests
     });
 
     [Fact]
+    public void A_job_without_a_cron_schedule_runs_a_key_whatever_its_zone() => Deployment.Run(async cluster =>
+    {
+        var job = new WorldwideTenants(cluster) { Schedule = JobSchedule.Manual };
+        job.Set(new("tokyo") { TimeZone = "Asia/Tokio" });
+        await job.StartAsync();
+
+        Assert.Empty((await job.Node.RunAllPartitionsAsync(Name)).OmittedKeys);
+        Assert.Equal(3, (await job.TakeBillsAsync()).Length);
+    });
+
+    [Fact]
     public void An_occurrence_outside_the_times_of_its_key_can_be_dismissed_but_not_retried() =>
         Deployment.Run(async cluster =>
         {

@@ -20,6 +20,9 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
     /// <summary>The last time that partitioned work was disabled on all nodes, or enabled again, or null.</summary>
     public PauseCommand? Disabling { get; init; }
 
+    /// <summary>Since when partitioned work has been disabled on all nodes, or null if it is not.</summary>
+    public DateTimeOffset? DisabledAt => Disabling is { IsPaused: true } disabling ? disabling.At : null;
+
     /// <summary>When <see cref="Request"/> was made, or null if that is unknown.</summary>
     public DateTimeOffset? RequestedAt { get; init; }
 

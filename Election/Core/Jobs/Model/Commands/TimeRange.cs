@@ -24,14 +24,6 @@ internal readonly record struct TimeRange(DateTimeOffset From, DateTimeOffset Th
         DateOnly.FromDayNumber(Math.Clamp(date.DayNumber, EarliestDate.DayNumber, LatestDate.DayNumber));
 
     /// <summary>Daylight saving skips or repeats midnight in some zones, which a cron schedule resolves.</summary>
-    private static DateTimeOffset StartOf(DateOnly date, TimeZoneInfo zone)
-    {
-        var midnights = new ZonedCron("0 0 * * *", zone);
-        var local = date.ToDateTime(TimeOnly.MinValue);
-        var start = midnights.NextAfter(new(local.AddDays(-1), TimeSpan.Zero))!.Value;
-        while (start.DateTime < local)
-            start = midnights.NextAfter(start)!.Value;
-
-        return start;
-    }
+    private static DateTimeOffset StartOf(DateOnly date, TimeZoneInfo zone) =>
+        new ZonedCron("0 0 * * *", zone).FirstOnOrAfter(date.ToDateTime(TimeOnly.MinValue))!.Value;
 }

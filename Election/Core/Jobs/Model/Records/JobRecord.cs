@@ -66,9 +66,12 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     };
 
     /// <summary>Returns the owed occurrences that have come due since the record was written, or null.</summary>
-    public OccurrenceRange? FindUnrecordedOwed(DateTimeOffset now)
+    /// <param name="now">The current time.</param>
+    /// <param name="disabledAt">See <see cref="Commands.DisabledAt"/>. No owner exists that could record it.</param>
+    public OccurrenceRange? FindUnrecordedOwed(DateTimeOffset now, DateTimeOffset? disabledAt)
     {
-        if (State?.Plan is not { Scheduled: { } position } plan || position > now)
+        var through = disabledAt < now ? disabledAt.Value : now;
+        if (State?.Plan is not { Scheduled: { } position } plan || position > through)
             return null;
 
         if (Backlog.OwedSince is not { } since || Control.IsDisabled || Backlog.IsRemoved)
@@ -78,7 +81,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             return null;
 
         var start = position > since ? position : since.AddTicks(1);
-        return OccurrenceRange.Between(cron with { Ends = plan.Ends }, start, now.AddTicks(1));
+        return OccurrenceRange.Between(cron with { Ends = plan.Ends }, start, through.AddTicks(1));
     }
 
     /// <summary>Takes the job's name from its ledger key, because the stored state could claim another.</summary>

@@ -282,15 +282,7 @@ public sealed record JobSchedule
     internal DateTimeOffset ToLocal(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, Zone ?? TimeZoneInfo.Utc);
 
     /// <summary>Returns the first cron occurrence from a local date on, whatever the beginning and the end.</summary>
-    internal DateTimeOffset? FirstOnOrAfter(DateTime date)
-    {
-        // No zone is a day ahead of UTC.
-        var next = Times!.NextAfter(new DateTimeOffset(date.AddDays(-1).Ticks, TimeSpan.Zero));
-        while (next?.Date < date)
-            next = Times.NextAfter(next.Value);
-
-        return next;
-    }
+    internal DateTimeOffset? FirstOnOrAfter(DateTime date) => Times!.FirstOnOrAfter(date);
 
     /// <summary>All dates of a cron schedule have the same times, so any three occurrences show this.</summary>
     internal bool IsAtMostDaily(DateTimeOffset from)

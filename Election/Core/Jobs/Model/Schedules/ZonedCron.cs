@@ -60,6 +60,17 @@ internal sealed record ZonedCron(string Expression, TimeZoneInfo Zone)
         }
     }
 
+    /// <summary>Returns the first occurrence from a local date on, or null if there is none.</summary>
+    public DateTimeOffset? FirstOnOrAfter(DateTime date)
+    {
+        // No zone is a day ahead of UTC.
+        var next = NextAfter(new DateTimeOffset((date - Day).Ticks, TimeSpan.Zero));
+        while (next?.Date < date)
+            next = NextAfter(next.Value);
+
+        return next;
+    }
+
     /// <summary>Counts the occurrences after one time, through another, in a time that grows with the days.</summary>
     /// <remarks>Days, hours and minutes with any occurrence have equally many, unless the offset changes.</remarks>
     public long CountAfter(DateTimeOffset after, DateTimeOffset through)

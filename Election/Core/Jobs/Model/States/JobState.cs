@@ -208,9 +208,10 @@ public sealed record JobState
         this with { State = "done", DoneVersion = version, LastError = null, Progress = null, Interrupted = 0 };
 
     /// <summary>Also counts what has come due during a pause, or without a leader.</summary>
-    internal JobState WithOwedAt(DateTimeOffset now) => View.Record.FindUnrecordedOwed(now) is { } due
-        ? this with { OwedCount = OwedCount + due.Count, View = View with { Owed = [.. View.Owed, due] } }
-        : this;
+    internal JobState WithOwedAt(DateTimeOffset now, DateTimeOffset? disabledAt = null) =>
+        View.Record.FindUnrecordedOwed(now, disabledAt) is { } due
+            ? this with { OwedCount = OwedCount + due.Count, View = View with { Owed = [.. View.Owed, due] } }
+            : this;
 
     internal JobState AsInterrupted() => this with { Status = LeaderJobStatus.Waiting, Interrupted = Interrupted + 1 };
 

@@ -12,8 +12,12 @@ internal sealed class OccurrenceZones(JobRecord record)
         ? TimeZoneInfo.Utc
         : TimeZoneInfo.CreateCustomTimeZone(Invariant($"UTC{time:zzz}"), time.Offset, null, null);
 
-    public TimeZoneInfo Of(OccurrenceRange range) =>
-        JobSchedule.ParseCron(range.Schedule)?.Zone ?? OfRecorded(range.First);
+    public TimeZoneInfo Of(OccurrenceRange range)
+    {
+        var first = range.ToLocal(range.First);
+        var zone = JobSchedule.ParseCron(range.Schedule)?.Zone;
+        return zone?.GetUtcOffset(first) == first.Offset ? zone : OfRecorded(first);
+    }
 
     /// <summary>Returns the zone of a scheduled time, which must have the offset with which it is recorded.</summary>
     public TimeZoneInfo Of(DateTimeOffset time) =>

@@ -108,7 +108,7 @@ internal sealed partial record ObservedJob
     private List<(OccurrenceRange Range, bool IsOwed)> ListOutstanding(DateTimeOffset now)
     {
         var owed = Record.Backlog.Owed;
-        if (!IsRemoved && Record.FindUnrecordedOwed(now) is { } due)
+        if (!IsRemoved && Record.FindUnrecordedOwed(now, Commands.DisabledAt) is { } due)
             owed = owed.Add(due);
 
         owed = ListOpen(TimeRange.All).Aggregate(owed, (set, open) => set.Add(open));
