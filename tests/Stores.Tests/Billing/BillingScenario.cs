@@ -12,15 +12,14 @@ internal sealed class BillingScenario : IAsyncDisposable
     public const string DuplicateMessage = "A tenant was billed twice";
 
     private const int MinNights = 200;
-
-    /// <summary>
-    /// After this many nights of a wait, the clock slows to real time. A partition's new owner waits for a call of the
-    /// key source after the last occurrence, and nights would otherwise keep passing faster than those calls.
-    /// </summary>
-    private const int NightsPerWait = 8;
-
     private const string Traveler = "traveler";
     private const string Debtor = "south";
+
+    /// <summary>
+    /// A wait alternates between polls that advance the clock and polls that do not. A partition's new owner waits for
+    /// a call of the key source after the last occurrence, and nights would otherwise pass faster than those calls.
+    /// </summary>
+    private const int AdvancingPolls = 16, RestingPolls = 10;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -103,7 +102,7 @@ internal sealed class BillingScenario : IAsyncDisposable
         foreach (var tenant in AddedTenants)
             await SaveAsync(tenant);
 
-        await UntilBilledAsync(nights: null);
+        await UntilBilledAsync();
 
         var start = Now;
         var first = FutureDate;
@@ -157,7 +156,7 @@ internal sealed class BillingScenario : IAsyncDisposable
         await SaveAsync(_calendar[_newestTenant] with { Ends = late });
         await SaveAsync(new($"visitor-{number}", "America/New_York") { Begins = early, Ends = late });
         await SaveAsync(new(_newestTenant = $"newcomer-{number}", "Europe/Berlin") { Begins = early });
-        await SaveNextZoneAsync();
+        await MoveAsync();
 
         _clock.Advance(TimeSpan.FromDays(nights));
         await StartReplicasAsync();
@@ -169,24 +168,18 @@ internal sealed class BillingScenario : IAsyncDisposable
         return _database.SaveAsync(tenant);
     }
 
-    private Task SaveNextZoneAsync()
+    private Task MoveAsync()
     {
         var traveler = _calendar[Traveler];
         _destinations.Enqueue(traveler.Zone!);
         return SaveAsync(traveler with { Zone = _destinations.Dequeue() });
     }
 
-    private async Task MoveAsync()
-    {
-        await SaveNextZoneAsync();
-        await UntilBilledAsync(nights: null);
-    }
-
     /// <summary>The hold has reached the tenant's owner when the tenant has fallen far behind.</summary>
     private async Task HoldAsync()
     {
         await SaveAsync(_calendar[Debtor] with { IsOnHold = true });
-        await UntilAsync("the tenant is no longer billed", () => !IsBilledAfter(Debtor, Now.AddDays(-8)), nights: null);
+        await UntilAsync("the tenant is no longer billed", () => !IsBilledAfter(Debtor, Now.AddDays(-8)));
         _invoicesBeforeHold = CountInvoices(Debtor);
     }
 
@@ -203,8 +196,7 @@ internal sealed class BillingScenario : IAsyncDisposable
         await _database.RejectInvoicesAsync(Tenant, FutureDate, end);
         await UntilAsync(
             "its later nights are not held back",
-            () => _invoices.Exists(invoice => invoice.For == new TenantDate(Tenant, end)),
-            nights: 10);
+            () => _invoices.Exists(invoice => invoice.For == new TenantDate(Tenant, end)));
         await _database.AcceptInvoicesAsync();
     }
 
@@ -261,7 +253,7 @@ internal sealed class BillingScenario : IAsyncDisposable
     {
         var trap = new Trap(step, inject);
         Volatile.Write(ref _trap, trap);
-        await UntilAsync($"a replica has reached the step {step}", () => trap.Victim.Task.IsCompleted, nights: null);
+        await UntilAsync($"a replica has reached the step {step}", () => trap.Victim.Task.IsCompleted);
         return await trap.Victim.Task;
     }
 
@@ -301,28 +293,24 @@ internal sealed class BillingScenario : IAsyncDisposable
             each => each.Tenant == tenant && each.Night > time && each.Night.Offset == zone.GetUtcOffset(each.Night));
     }
 
-    private Task UntilBilledAsync(int? nights = NightsPerWait)
+    private Task UntilBilledAsync()
     {
         var now = Now;
         return UntilAsync(
             "every tenant has been billed again",
-            () => _calendar.GetActive().All(tenant => IsBilledAfter(tenant.Name, now)),
-            nights);
+            () => _calendar.GetActive().All(tenant => IsBilledAfter(tenant.Name, now)));
     }
 
-    /// <param name="description">The condition, for a failure's message.</param>
-    /// <param name="condition">Checks the invoices that were last read.</param>
-    /// <param name="nights">The most nights that pass meanwhile, or null for no limit.</param>
-    private async Task UntilAsync(string description, Func<bool> condition, int? nights = NightsPerWait)
+    private async Task UntilAsync(string description, Func<bool> condition)
     {
-        var end = nights is null ? DateTimeOffset.MaxValue : Now.AddDays(nights.Value);
+        var count = 0;
         // Faster polling would take the processor from the replicas.
         using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         await Wait.UntilAsync(PollAsync, description, Describe, Patience);
 
         async Task<bool> PollAsync()
         {
-            if (Now < end)
+            if (count++ % (AdvancingPolls + RestingPolls) < AdvancingPolls)
                 _clock.Advance(TimePerPoll);
 
             await polls.WaitForNextTickAsync();

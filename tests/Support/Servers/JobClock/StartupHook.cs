@@ -1,18 +1,25 @@
 using System.Diagnostics;
 using AspireElection;
-using AspireElection.Hosting;
 using AspireElection.Stores;
 using AspireElection.Tests.JobClock;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 /// <summary>
-/// Makes the jobs of an application's elections due by a <see cref="SharedClock"/>. Leases and timeouts keep real time.
+/// Makes the jobs of an application's election due by a <see cref="SharedClock"/>. Leases and timeouts keep real time.
 /// The runtime calls it before <c>Main</c>, and requires this name without a namespace.
 /// </summary>
 internal static class StartupHook
 {
     public static void Initialize() => DiagnosticListener.AllListeners.Subscribe(new HostObserver());
+
+    private static void WrapStore(IServiceCollection services)
+    {
+        var clock = new SharedClock(Environment.GetEnvironmentVariable(SharedClock.PathVariable)!);
+        var store = services.Last(service => service.ServiceType == typeof(IElectionStore) && service.IsKeyedService);
+        services.AddKeyedSingleton<IElectionStore>(store.ServiceKey, (provider, key) =>
+            new StoreWithJobClock((IElectionStore)store.KeyedImplementationFactory!(provider, key), clock));
+    }
 
     private sealed class HostObserver : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
     {
@@ -24,12 +31,8 @@ internal static class StartupHook
 
         public void OnNext(KeyValuePair<string, object?> value)
         {
-            if (value is not { Key: "HostBuilding", Value: IHostBuilder builder })
-                return;
-
-            var clock = new SharedClock(Environment.GetEnvironmentVariable(SharedClock.PathVariable)!);
-            var wrapper = new StoreWrapper(store => new StoreWithJobClock(store, clock));
-            builder.ConfigureServices((_, services) => services.AddKeyedSingleton(KeyedService.AnyKey, wrapper));
+            if (value is { Key: "HostBuilding", Value: IHostBuilder builder })
+                builder.ConfigureServices((_, services) => WrapStore(services));
         }
 
         public void OnError(Exception error)
