@@ -60,7 +60,7 @@ internal static class WorkMutants
             new Edit(Closing, "run.Time > plan.Backlog.OwedSince", "run.Time < plan.Backlog.OwedSince")),
         new(
             new("a new key begins when it is listed", "a tenant that signs up during an outage is not billed",
-                new Edit("Core/Partitions/Planning/KeyPlanner.cs", "? LastListedAt ?? now :", "? now :")),
+                new Edit("Core/Partitions/Planning/KeyPlanner.cs", "Truncate(LastListedAt ?? now)", "Truncate(now)")),
             TestClass.LongWorkHistoriesTests,
             "Many_histories_of_cron_jobs_account_for_every_occurrence"),
         InSearch("a failed retry stays in the queue", "a retry is attempted without end",

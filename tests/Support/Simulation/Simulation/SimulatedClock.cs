@@ -11,6 +11,12 @@ internal sealed class SimulatedClock : TimeProvider
     /// <summary>The offset of the wall clock, which must never affect the election.</summary>
     public TimeSpan WallOffset { get; set; }
 
+    /// <summary>
+    /// The least delay of a timer that is set to a second or more. Such timers fire late, as they may on a real system,
+    /// so that days of the library's periodic checks take less time to simulate.
+    /// </summary>
+    public TimeSpan CoarseDelay { get; set; }
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Now;
@@ -66,6 +72,8 @@ internal sealed class SimulatedClock : TimeProvider
             Order = -1;
             if (dueTime != Timeout.InfiniteTimeSpan)
             {
+                if (dueTime.TotalSeconds >= 1 && dueTime < clock.CoarseDelay)
+                    dueTime = clock.CoarseDelay;
                 Order = clock._order++;
                 clock._timers.Enqueue(this, (clock.Now + dueTime.Ticks, Order));
             }

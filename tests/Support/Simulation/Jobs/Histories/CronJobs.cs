@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Partitions;
+using AspireElection.Tests.Jobs.Audit;
 using AspireElection.Tests.Partitions.Histories;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -7,24 +8,18 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>
-/// The cron jobs of each process of a cluster, and the occurrences for which they have succeeded. The leader and each
-/// tenant have a frequent job that runs every occurrence, and an hourly one that is due during the history.
+/// The cron jobs of each process of a cluster, with an audit trail for each. The leader and each tenant have a frequent
+/// job that runs every occurrence, and an hourly one that is due during the history.
 /// </summary>
 internal sealed class CronJobs(Cluster cluster, JobRetry retry)
 {
-    private static readonly JobSchedule Frequent = JobSchedule.Cron("*/7 * * * * *").RunEveryOccurrence();
+    /// <summary>The lease durations in which a healthy cluster applies a change.</summary>
+    public const double SettlingLeases = 2;
 
     private readonly double _hourlyDelay = cluster.Random.Between(2.5, 8);
-    private readonly HashSet<(string Job, string? Key, DateTimeOffset Time)> _succeeded = [];
-    private JobSchedule? _hourly;
 
-    public static IReadOnlyList<CronJob> All { get; } =
-    [
-        new("close", IsPartitioned: false, Owes: true),
-        new("report", IsPartitioned: false, Owes: false),
-        new("bill", IsPartitioned: true, Owes: true),
-        new("remind", IsPartitioned: true, Owes: false),
-    ];
+    /// <summary>The trails, from the start of the first process.</summary>
+    public List<AuditTrail> Trails { get; } = [];
 
     public List<PartitionKey> Tenants { get; } = [new("north"), new("south")];
 
@@ -34,58 +29,62 @@ internal sealed class CronJobs(Cluster cluster, JobRetry retry)
     public DateTimeOffset Now => cluster.Processes[0].Host.Clock.GetUtcNow();
 
     public List<WorkDefinition> DefineLeaderWork(ClusterProcess process) =>
-        [.. All.Where(job => !job.IsPartitioned).Select(job => Define(process, job))];
+        [.. GetTrails(process).Where(trail => !trail.IsPartitioned).Select(trail => Define(process, trail))];
 
     public IEnumerable<PartitionDefinition> DefinePartitionedJobs(ClusterProcess process) =>
-        from job in All
-        where job.IsPartitioned
-        select new PartitionDefinition(
-            Define(process, job), Count: 0, _ => Task.FromResult<IEnumerable<PartitionKey>>([.. Tenants]), new());
+        from trail in GetTrails(process)
+        where trail.IsPartitioned
+        select new PartitionDefinition(Define(process, trail), Count: 0, _ => ReturnKeysAsync(trail), new());
 
-    /// <summary>Lists the occurrences from one time until before another for which no attempt has returned.</summary>
-    public IEnumerable<(string? Key, DateTimeOffset Time)> ListUnsuccessful(
-        CronJob job, DateTimeOffset first, DateTimeOffset end)
+    private List<AuditTrail> GetTrails(ClusterProcess process)
     {
-        var schedule = ScheduleOf(job, Now);
-        for (var time = schedule.NextAfter(first)!.Value; time < end; time = schedule.NextAfter(time)!.Value)
+        if (Trails.Count > 0)
+            return Trails;
+
+        var clock = process.Host.Clock;
+        var due = clock.GetUtcNow().AddTicks(cluster.Ticks(_hourlyDelay));
+        var frequent = new JobBuild(new("*/7 * * * * *"), Owes: true);
+        var hourly = new JobBuild(new($"{due.Second} {due.Minute} * * * *"), Owes: false);
+        Add("close", frequent, isPartitioned: false);
+        Add("report", hourly, isPartitioned: false);
+        Add("bill", frequent, isPartitioned: true);
+        Add("remind", hourly, isPartitioned: true);
+        return Trails;
+
+        void Add(string job, JobBuild build, bool isPartitioned)
         {
-            var tenants = Tenants.Where(tenant => !(time < tenant.Begins || time >= tenant.Ends));
-            foreach (var key in job.IsPartitioned ? tenants.Select(string? (tenant) => tenant.Key) : [null])
+            var settlingTime = TimeSpan.FromTicks(cluster.Ticks(SettlingLeases));
+            Trails.Add(new(job, isPartitioned, settlingTime, clock.GetUtcNow)
             {
-                if (!_succeeded.Contains((job.Name, key, time)))
-                    yield return (key, time);
-            }
+                HasUnlimitedRetries = retry.MaxRetries != 0,
+            });
+            Trails[^1].OnProcessStarting(build);
         }
     }
 
-    private JobSchedule ScheduleOf(CronJob job, DateTimeOffset now)
+    private Task<IEnumerable<PartitionKey>> ReturnKeysAsync(AuditTrail trail)
     {
-        var due = now.AddTicks(cluster.Ticks(_hourlyDelay));
-        _hourly ??= JobSchedule.Cron($"{due.Second} {due.Minute} * * * *");
-        return job.Owes ? Frequent : _hourly;
+        trail.OnKeysReturned(Tenants);
+        return Task.FromResult<IEnumerable<PartitionKey>>([.. Tenants]);
     }
 
-    private JobDefinition Define(ClusterProcess process, CronJob job)
+    private JobDefinition Define(ClusterProcess process, AuditTrail trail)
     {
         var clock = process.Host.Clock;
-        var definition = new TestJob(job.Name, ScheduleOf(job, clock.GetUtcNow()), async (context, stopping) =>
+        var definition = new TestJob(trail.Job, trail.Builds[0].Value.ToJobSchedule(), async (context, stopping) =>
         {
-            var (key, time) = (context.Partition?.Key, context.Occurrence);
-            cluster.History.Log.Note($"{process} runs {job.Name} {key} for {time:T}");
-            if (time < Tenants.Find(tenant => tenant.Key == key)?.Begins)
-                cluster.History.Fail(Checkers.EveryOccurrenceIsAccounted, $"{key} has not begun at {time:T}");
-
-            await clock.PauseAsync(TimeSpan.FromSeconds(cluster.Random.Pick(0.001, 0.3, 2)), stopping);
+            var attempt = trail.OnAttemptStarted(context);
+            cluster.History.Log.Note($"{process} runs {trail.Job} {attempt.Key} for {attempt.Occurrence:T}");
+            var duration = TimeSpan.FromSeconds(cluster.Random.Pick(0.001, 0.3, 2));
+            // A process that crashes does not return here.
+            attempt.End = trail.Now + duration + TimeSpan.FromSeconds(1);
+            await clock.PauseAsync(duration, stopping);
+            var fails = stopping.IsCancellationRequested || cluster.Random.NextBool(FailureRate);
+            trail.OnAttemptEnded(attempt, fails ? AttemptOutcome.Failed : AttemptOutcome.Succeeded);
             stopping.ThrowIfCancellationRequested();
-            if (cluster.Random.NextBool(FailureRate))
-                throw new IOException("No route.");
-
-            _succeeded.Add((job.Name, key, time));
-            return JobOutcome.Done;
+            return fails ? throw new IOException("No route.") : JobOutcome.Done;
         });
         return new JobDefinition(
             definition with { Retry = retry }, Tests.Histories.History.Election, clock, NullLogger.Instance);
     }
 }
-
-internal sealed record CronJob(string Name, bool IsPartitioned, bool Owes);

@@ -1,12 +1,13 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Histories;
+using AspireElection.Tests.Jobs.Audit;
 using AspireElection.Tests.Partitions.Histories;
 
 namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>
 /// A cluster with <see cref="CronJobs"/> goes through random faults, pauses and an outage, while tenants join and
-/// leave. Afterward, every occurrence has succeeded or is listed. With retries, each that was owed has succeeded.
+/// leave. Afterward, the <see cref="Auditor"/> checks each job.
 /// </summary>
 internal static class OccurrenceHistory
 {
@@ -27,24 +28,25 @@ internal static class OccurrenceHistory
         });
         var (jobs, nodes) = (cluster.CronJobs!, random.Next(1, 4));
         StartAll(cluster, nodes);
-        cluster.Run(2);
+        cluster.Run(CronJobs.SettlingLeases + 0.1);
 
-        var first = jobs.Now;
+        jobs.Trails.ForEach(trail => trail.SetDisrupted(true));
         jobs.FailureRate = random.Pick(0, 0.2, 0.6);
         RunFaults(cluster, random, nodes);
         jobs.FailureRate = 0;
         StartAll(cluster, nodes);
         cluster.Run(2);
-        foreach (var job in CronJobs.All)
-            Execute(cluster, $"resumes {job.Name}", node => node.ResumeJobAsync(job.Name));
+        foreach (var trail in jobs.Trails)
+            Execute(cluster, $"resumes {trail.Job}", node => node.ResumeJobAsync(trail.Job));
 
+        jobs.Trails.ForEach(trail => trail.SetDisrupted(false));
+        cluster.Run(CronJobs.SettlingLeases);
         var end = jobs.Now;
         string? problem = null;
         for (var leases = 0; leases == 0 || (problem is not null && leases < MaxLeasesToCatchUp); leases += 2)
         {
             cluster.Run(2);
-            problem = CronJobs.All.Select(job => FindUnaccounted(cluster, job, first, end))
-                .FirstOrDefault(found => found is not null);
+            problem = jobs.Trails.Select(trail => Audit(cluster, trail, end)).FirstOrDefault(found => found is not null);
         }
 
         cluster.Require(problem is null, Checkers.EveryOccurrenceIsAccounted, problem ?? "");
@@ -77,7 +79,8 @@ internal static class OccurrenceHistory
 
     private static void Change(Cluster cluster, SeededRandom random)
     {
-        var (jobs, job) = (cluster.CronJobs!, CronJobs.All[random.Next(CronJobs.All.Count)].Name);
+        var jobs = cluster.CronJobs!;
+        var job = jobs.Trails[random.Next(jobs.Trails.Count)].Job;
         var process = cluster.Available is { Count: > 0 } available ? available[random.Next(available.Count)] : null;
         switch (random.Next(5))
         {
@@ -97,19 +100,11 @@ internal static class OccurrenceHistory
         }
     }
 
-    private static string? FindUnaccounted(Cluster cluster, CronJob job, DateTimeOffset first, DateTimeOffset end)
+    private static string? Audit(Cluster cluster, AuditTrail trail, DateTimeOffset caughtUpThrough)
     {
-        List<UnfinishedOccurrence> listed = [];
-        if (!job.Owes || cluster.Setup.CronRetry!.MaxRetries == 0)
-        {
-            Execute(cluster, $"lists {job.Name}", async node =>
-                listed = await node.GetUnfinishedRunsAsync(job.Name).ToListAsync());
-        }
-
-        return cluster.CronJobs!.ListUnsuccessful(job, first, end)
-            .Except(listed.Select(run => (run.Key, Time: run.ScheduledTime)))
-            .Select(run => $"{job.Name} {run.Key} has neither run nor listed {run.Time:T}")
-            .FirstOrDefault();
+        JobReading? reading = null;
+        Execute(cluster, $"reads {trail.Job}", async node => reading = await JobReading.ReadAsync(node, trail));
+        return reading is null ? "The store is unavailable." : Auditor.Audit(trail, reading, caughtUpThrough);
     }
 
     private static void StartAll(Cluster cluster, int nodes)
