@@ -92,15 +92,15 @@ internal sealed record JobControlRecord
         else if (pause is not null && IsNewResume(pause))
             next = next.EndSuspension(Earlier(pause.At, now), wasSeen: IsSuspended, began: null);
 
-        if (IsKeyPaused && !next.IsKeyPaused)
-            next = next with { ResumedAt = now };
-
         // Partitions have no owner while they are disabled on all nodes.
         if (commands.Disabling is { IsPaused: false } enabling && next.AcceptsEnablingAt(enabling.At, now))
         {
             next = next.EndSuspension(enabling.At, wasSeen: IsSuspended, began: enabling.Previous?.At);
             next = next with { WasDisabled = true, DisabledAt = enabling.Previous?.At, EnabledAt = enabling.At };
         }
+
+        if (IsKeyPaused && !next.IsKeyPaused)
+            next = next with { ResumedAt = now };
 
         return next with { WasDisabled = next.WasDisabled || IsDisabled || next.IsDisabled };
     }

@@ -94,6 +94,10 @@ internal static partial class JobRules
     /// <summary>What comes due while the job is disabled is not owed, but what came due before stays so.</summary>
     private static JobPlan SkipDisabled(JobPlan plan, Moment now)
     {
+        // The control record ignores a disabling that has ended before a resume.
+        if (plan.Disabling is { IsPaused: false, Previous: not null } enabling && enabling.At <= now.Wall)
+            plan = OweThrough(plan, enabling.At, now);
+
         var enabledAt = plan.Control.IsDisabled ? now.Wall : plan.Control.EnabledAt;
         if (!plan.Owes || enabledAt is not { } until || !(plan.Scheduled?.Wall <= until))
             return plan;
