@@ -11,6 +11,7 @@ namespace AspireElection.Jobs;
 internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition> work)
 {
     private volatile TermContext? _planned;
+    private volatile JobScheduler[] _started = [];
 
     /// <summary>Called when a term has read its records, and its work can start. Must not block.</summary>
     public Action<Leadership>? OnPlanned { get; init; }
@@ -23,6 +24,9 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
 
     /// <summary>Whether a term is current and has planned its runs.</summary>
     public bool IsPlanned => _planned is { IsEnding: false };
+
+    /// <summary>The schedulers that the current term has started.</summary>
+    public IReadOnlyList<JobScheduler> Schedulers => IsPlanned ? _started : [];
 
     /// <summary>The run-once job whose run is in progress. Work that has not begun waits for it.</summary>
     public WorkSlot? RunningFirst =>
@@ -67,18 +71,21 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         var all = Slots.Select((slot, i) => Restore(slot, term, entries, term.Partition?.Index ?? i)).ToList();
         all.ForEach(each => each.Slot.BeginTerm(each));
         var (jobs, services) = (all.OfType<ScheduledJob>().ToList(), all.OfType<SupervisedService>().ToList());
-        _planned = term;
-        OnPlanned?.Invoke(term.Leadership);
         var others = jobs.FindAll(job => !job.RunsFirst);
         var schedulers = others.ToDictionary(job => job.Name, job => new JobScheduler(term, [job])
         {
             Predecessors = job.Plan.Schedule.Version is null ? [] : [.. jobs.TakeWhile(other => other != job)],
         });
-        var waiting = schedulers.Select(s => (Names: new[] { s.Key }, Run: (Func<Task>)s.Value.RunAsync)).ToList();
+        var waiting = schedulers.Select(s => (Names: new[] { s.Key }, Run: (Func<Task>)(() => Start(s.Value))))
+            .ToList();
         if (services.Count > 0)
             waiting.Add(([.. services.Select(s => s.Name)], new ServiceSupervisor(term, services).RunAsync));
         List<Task> running = [];
-        await new JobScheduler(term, jobs.FindAll(job => job.RunsFirst)) { OnIdle = StartOthers }.RunAsync();
+        var first = new JobScheduler(term, jobs.FindAll(job => job.RunsFirst)) { OnIdle = StartOthers };
+        _started = [first];
+        _planned = term;
+        OnPlanned?.Invoke(term.Leadership);
+        await first.RunAsync();
         await Task.WhenAll(running);
         // What a run has left behind must be canceled before the lease is released.
         foreach (var job in jobs)
@@ -91,6 +98,12 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
             running.AddRange(admitted.Select(loop => RunLoggedAsync(loop.Run)));
             foreach (var background in schedulers.Values.Where(scheduler => scheduler.Predecessors.Count > 0))
                 background.Wake();
+        }
+
+        Task Start(JobScheduler scheduler)
+        {
+            _started = [.. _started, scheduler];
+            return scheduler.RunAsync();
         }
 
         // A telemetry listener or a lack of memory can make the services' loop throw. The jobs keep running.

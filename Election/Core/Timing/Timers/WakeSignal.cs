@@ -25,6 +25,16 @@ internal sealed class WakeSignal(TimeProvider clock, TimeSpan checkInterval, boo
     /// </summary>
     public long Slack { get; init; }
 
+    /// <summary>Whether a wait is in progress that has not been ended.</summary>
+    public bool IsAwaited
+    {
+        get
+        {
+            lock (_ticker.Gate)
+                return HeapIndex >= 0;
+        }
+    }
+
     /// <summary>The timestamp at which the current wait is due. Set by the ticker.</summary>
     internal long Due { get; set; }
 

@@ -15,6 +15,16 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
 
     private readonly WakeSignal _wake = new(term.Clock, term.Election.Times.RetryPeriod);
     private IDisposable? _turn;
+    private long _dueAt;
+    private long _passes;
+
+    public IReadOnlyList<ScheduledJob> Jobs => jobs;
+
+    /// <summary>How often the loop has decided, which shows a test that it makes progress.</summary>
+    public long Passes => Volatile.Read(ref _passes);
+
+    /// <summary>The timestamp of the next run while the loop only waits for that, and otherwise null.</summary>
+    public long? IdleUntil => _wake.IsAwaited ? Volatile.Read(ref _dueAt) : null;
 
     /// <summary>Called whenever no job is due, with the jobs that were admitted at that decision.</summary>
     public Action<Func<string, bool>>? OnIdle { get; init; }
@@ -86,6 +96,7 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
         using var lastTurn = new Undo(EndTurn);
         while (!term.IsEnding)
         {
+            Interlocked.Increment(ref _passes);
             var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission);
             foreach (var job in jobs)
                 await job.UpdateAsync();
@@ -112,6 +123,7 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
                 .Min();
             await Task.WhenAll(jobs.Select(job => job.SaveAsync(dueAt)));
             var wakeAt = dueAt == long.MaxValue ? dueAt : Math.Min(dueAt, term.Clock.After(MaxSleep));
+            Volatile.Write(ref _dueAt, dueAt);
             using (_wake.SetOn(changed))
                 await _wake.WaitUntilAsync(jobs.Select(job => job.PollAt).Append(wakeAt).Min());
         }

@@ -32,6 +32,16 @@ internal sealed class FailureQueue(
     private bool _hasOverflowed;
     private bool _isStopped;
 
+    /// <summary>The number of failures whose calls have yet to end.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (_gate)
+                return _isStopped ? 0 : _failures.Count;
+        }
+    }
+
     public void Add(RunFailure failure)
     {
         lock (_gate)
