@@ -29,6 +29,8 @@ internal sealed class PartitionNode
     private (PartitionPlan?, long, Commands, object?) _mappedFor;
     private Member? _reported;
     private long _reportedAt;
+    private long _requestedRefreshes;
+    private long _completedRefreshes;
     private long? _disabledAt;
     private long? _outdatedSince;
     private volatile bool _isLeaving;
@@ -62,6 +64,13 @@ internal sealed class PartitionNode
     public bool IsLeaving => _isLeaving;
 
     public bool IsPlanner => _planning.Leadership is not null;
+
+    /// <summary>Whether the node holds the leases of removed keys as a planner would, because a test plans.</summary>
+    public bool KeepsRemovedKeys { get; set; }
+
+    /// <summary>Whether a tick has begun and ended since the last <see cref="Refresh"/>, or none will.</summary>
+    public bool HasRefreshed =>
+        _loop.IsCompleted || Volatile.Read(ref _completedRefreshes) == Volatile.Read(ref _requestedRefreshes);
 
     /// <summary>The version of the plan that this node has applied, or 0.</summary>
     public long AppliedVersion { get; private set; }
@@ -127,7 +136,7 @@ internal sealed class PartitionNode
         if (Context.Node.IsPassive)
             Local.ResignAll();
 
-        _mustReadPlan = true;
+        Interlocked.Increment(ref _requestedRefreshes);
         _wake.Set();
     }
 
@@ -187,7 +196,9 @@ internal sealed class PartitionNode
     private async Task TickAsync(bool isRegular, CancellationToken stopping)
     {
         PollSchedule();
-        if ((_keyConfirmation ??= Local.TakeKeyConfirmation()) is not null)
+        var refreshes = Volatile.Read(ref _requestedRefreshes);
+        _keyConfirmation ??= Local.TakeKeyConfirmation();
+        if (_keyConfirmation is not null || refreshes != _completedRefreshes)
             _mustReadPlan = true;
         var isDeparting = _departure.IsPending;
         var needsStore = isRegular || (isDeparting && _departure.IsDue) || NeedsEarlyTick();
@@ -207,7 +218,8 @@ internal sealed class PartitionNode
         if (_ledger.Plan is { } plan)
         {
             var intactAt = IntactAt;
-            Local.Removed = IsPlanner && Service.Definition.TracksListings ? _ledger.Removed : null;
+            var keepsRemovedKeys = IsPlanner || KeepsRemovedKeys;
+            Local.Removed = keepsRemovedKeys && Service.Definition.TracksListings ? _ledger.Removed : null;
             if (Local.Apply(plan, IsCurrent ? _roster : null, isAvailable, intactAt) && intactAt != long.MinValue)
                 _mustReadPlan = true;
             AppliedVersion = plan.Version;
@@ -227,6 +239,7 @@ internal sealed class PartitionNode
             _wake.Set();
         if (needsStore && !stopping.IsCancellationRequested)
             Publish(error, isRegular);
+        Volatile.Write(ref _completedRefreshes, refreshes);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
@@ -6,66 +7,76 @@ using AspireElection.Telemetry;
 namespace AspireElection.Testing;
 
 /// <summary>Gives a node all keys of a partitioned job, until the test assigns one of that job's keys itself.</summary>
-internal sealed class TestKeys(TestPlans plans)
+/// <param name="store">The store of the test's nodes.</param>
+/// <param name="clock">The clock of the store.</param>
+/// <param name="loseAsync">Makes a candidate lose its lease.</param>
+internal sealed class TestKeys(
+    IElectionStore store, TimeProvider clock, Func<CandidateCore, CancellationToken, Task> loseAsync)
 {
-    /// <summary>The keys that were assigned from the last listing, by the job's planning election.</summary>
-    private readonly ConcurrentDictionary<string, Listing> _listed = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, bool> _chosenByTest = new(StringComparer.Ordinal);
+    /// <summary>The owners of each job or service, by its planning election.</summary>
+    private readonly ConcurrentDictionary<string, TestOwners> _owners = new(StringComparer.Ordinal);
 
-    public bool IsChosenByTest(PartitionNode node) => _chosenByTest.ContainsKey(node.Service.PlanElection);
+    /// <summary>The jobs whose last failure is logged, until they get their keys again.</summary>
+    private readonly ConcurrentDictionary<PartitionNode, bool> _failing = new();
 
-    /// <summary>Assigns or revokes a key that the test has chosen. The listed keys of its job stop for good.</summary>
-    public async Task ChooseAsync(PartitionNode node, string key, bool owns, CancellationToken cancellationToken)
-    {
-        _chosenByTest[node.Service.PlanElection] = true;
-        await RevokeListedAsync(node, except: [], cancellationToken);
-        await plans.SetOwnerAsync(node, [new(key)], owns, cancellationToken);
-    }
+    /// <summary>The parts of all nodes that have had partitions.</summary>
+    public IEnumerable<PartitionNode> Nodes => _owners.Values.SelectMany(owners => owners.Nodes);
+
+    public bool IsChosenByTest(PartitionNode node) => OwnersOf(node).IsChosenByTest;
+
+    /// <summary>Assigns or revokes a key that the test has chosen. The source's keys stop for good.</summary>
+    public Task ChooseAsync(PartitionNode node, string key, bool owns, CancellationToken cancellationToken) =>
+        OwnersOf(node).ChooseAsync(node, key, owns, cancellationToken);
 
     /// <summary>
     /// Assigns the keys of a new leader's jobs that wait for an occurrence or a request. Other work would start
     /// immediately, which a test that is about something else does not expect.
     /// </summary>
-    public Task AssignWaitingJobsAsync(Candidate leader, CancellationToken cancellationToken) => Task.WhenAll(
-        from node in leader.Work.Workload.Partitions?.Nodes ?? []
-        where node.Service.Definition.Work.Schedule is { IsCron: true } or { IsManual: true }
-        where node.Service.IsEnabled && !IsChosenByTest(node)
-        select AssignOrLogAsync(node, cancellationToken));
+    public Task AssignWaitingJobsAsync(Candidate leader, CancellationToken cancellationToken) =>
+        AssignJobsAsync(leader, schedule => schedule.IsCron || schedule.IsManual, cancellationToken);
 
-    /// <summary>Lists a job's keys, makes a node the owner of those for which it has room, and returns them.</summary>
+    /// <summary>Assigns the keys of all of a leader's partitioned jobs.</summary>
+    public Task AssignJobsAsync(Candidate leader, CancellationToken cancellationToken) =>
+        AssignJobsAsync(leader, _ => true, cancellationToken);
+
+    /// <summary>Calls a job's key source, gives a node the keys for which it has room, and returns them.</summary>
     public async Task<List<PartitionKey>> AssignAllAsync(PartitionNode node, CancellationToken cancellationToken)
     {
-        var listed = await ListAsync(node, cancellationToken);
-        var keys = listed.OrderBy(key => key.Key, StringComparer.Ordinal).Take(node.Service.MaxPerNode).ToList();
-        await RevokeListedAsync(node, except: keys, cancellationToken);
-        _listed[node.Service.PlanElection] = new(node, keys);
-        await plans.SetOwnerAsync(node, keys, owns: true, cancellationToken);
-        return keys;
+        var keys = await CallSourceAsync(node, cancellationToken);
+        return await OwnersOf(node).AssignReturnedAsync(node, keys, cancellationToken);
     }
 
-    /// <summary>Revokes the listed keys that a node owns.</summary>
+    /// <summary>Revokes the returned keys that a node owns.</summary>
     public async Task RevokeAllAsync(Candidate owner, CancellationToken cancellationToken)
     {
-        foreach (var node in owner.Work.Workload.Partitions?.Nodes ?? [])
-        {
-            if (_listed.GetValueOrDefault(node.Service.PlanElection)?.Owner == node)
-                await RevokeListedAsync(node, except: [], cancellationToken);
-        }
+        foreach (var node in Nodes.Intersect(owner.Work.Workload.Partitions?.Nodes ?? []))
+            await OwnersOf(node).RevokeReturnedAsync(node, cancellationToken);
     }
 
-    private static async Task<IEnumerable<PartitionKey>> ListAsync(
+    private TestOwners OwnersOf(PartitionNode node) => _owners.GetOrAdd(
+        node.Service.PlanElection, election => new(new TestPlan(store, election, clock), clock, loseAsync));
+
+    private Task AssignJobsAsync(Candidate leader, Func<JobSchedule, bool> applies, CancellationToken token) =>
+        Task.WhenAll(
+            from node in leader.Work.Workload.Partitions?.Nodes ?? []
+            where node.Service.Definition.Work is JobDefinition job && applies(job.Schedule)
+            where node.Service.IsEnabled && !node.IsLeaving && !IsChosenByTest(node)
+            select AssignOrLogAsync(node, token));
+
+    private async Task<Dictionary<string, PartitionKey>> CallSourceAsync(
         PartitionNode node, CancellationToken cancellationToken)
     {
         var job = node.Service.Definition;
         if (job.Count > 0)
-            return PartitionPlan.Unassigned(job.Count).Keys.Select(index => new PartitionKey(index!));
+            return PartitionPlan.Unassigned(job.Count).Keys.ToDictionary(key => key!, key => new PartitionKey(key!));
 
         try
         {
-            return (await KeySource.ListAsync(job, job.MaxKeys, node.Service.Context, null, cancellationToken)).Values;
+            return await KeySource.ListAsync(job, job.MaxKeys, node.Service.Context, null, cancellationToken);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
+            OwnersOf(node).OnSourceFailed();
             throw new InvalidOperationException(
                 $"The key source of the job '{job.Name}' failed: {UntrustedText.Line(exception.Message)} " +
                 $"To run a key without it, call {nameof(TestElection.RunPartitionAsync)}.",
@@ -78,24 +89,14 @@ internal sealed class TestKeys(TestPlans plans)
         try
         {
             await AssignAllAsync(node, cancellationToken);
+            _failing.TryRemove(node, out _);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
             // The test may have left out the database of a job that it does not run.
             var context = node.Service.Context;
-            PartitionLog.KeySourceFailed(context.Logger, context.Election, node.Service.Name, exception);
+            if (_failing.TryAdd(node, true))
+                PartitionLog.KeySourceFailed(context.Logger, context.Election, node.Service.Name, exception);
         }
     }
-
-    private async Task RevokeListedAsync(
-        PartitionNode node, List<PartitionKey> except, CancellationToken cancellationToken)
-    {
-        if (!_listed.TryRemove(node.Service.PlanElection, out var listing))
-            return;
-
-        var revoked = listing.Keys.ExceptBy(except.Select(key => key.Key), key => key.Key);
-        await plans.SetOwnerAsync(listing.Owner, [.. revoked], owns: false, cancellationToken);
-    }
-
-    private sealed record Listing(PartitionNode Owner, List<PartitionKey> Keys);
 }

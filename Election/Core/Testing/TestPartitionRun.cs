@@ -7,8 +7,6 @@ namespace AspireElection.Testing;
 /// <summary>Runs a partitioned job on one partition of a node, and waits for the result.</summary>
 internal static class TestPartitionRun
 {
-    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
-
     /// <summary>Runs all partitions of a node. Returns the first failed state, or else the first.</summary>
     public static async Task<JobState> RunAllAsync(
         PartitionNode node, TestKeys testKeys, CancellationToken cancellationToken)
@@ -34,7 +32,8 @@ internal static class TestPartitionRun
             if (!lease.Runner.TryRun(job))
                 throw CreateLostException(job, key);
 
-            while (!await ended.Task.CompletesWithinAsync(PollPeriod, node.Service.Context.Clock, cancellationToken))
+            var clock = node.Service.Context.Clock;
+            while (!await ended.Task.CompletesWithinAsync(TestWaits.PollPeriod, clock, cancellationToken))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var canStillEnd = lease.Runner.IsPlanned || lease.Slot.IsBusy;
@@ -64,14 +63,24 @@ internal static class TestPartitionRun
             $"{nameof(TestElection.RunPartitionAsync)}, or {nameof(TestElection.AssignPartitionAsync)} first.");
     }
 
-    private static List<string> ListDue(PartitionNode node, List<PartitionKey> listed)
+    private static List<string> ListDue(PartitionNode node, List<PartitionKey> returned)
     {
+        var job = node.Service.Name;
         var now = node.Service.Work.Clock.GetUtcNow();
-        var time = node.Service.Definition.Work.Schedule is { IsCron: true } cron ? cron.LatestOccurrence(now) : now;
-        List<string> keys = [.. listed.Where(key => key.Includes(time)).Select(key => key.Key)];
-        return keys.Count > 0 ? keys : throw new InvalidOperationException(
-            $"The key source of the job '{node.Service.Name}' lists no key for {time:u}. " +
-            $"Add one, or call {nameof(TestElection.RunPartitionAsync)} with any key.");
+        var schedule = node.Service.Definition.Work.Schedule!;
+        List<string> keys = [.. returned.Where(CanRun).Select(key => key.Key)];
+        if (keys.Count > 0)
+            return keys;
+
+        var problem = returned.Count == 0
+            ? $"The key source of the job '{job}' returns no key for {now:u}. Add one"
+            : $"Each key of the job '{job}' is paused, has an unknown time zone, or had not begun or had ended at " +
+                "its latest occurrence. Advance the clock";
+        throw new InvalidOperationException(
+            $"{problem}, or call {nameof(TestElection.RunPartitionAsync)} with any key.");
+
+        bool CanRun(PartitionKey key) => !key.IsPaused && schedule.InZone(key.TimeZone) is { } own &&
+            key.Includes(own.IsCron ? own.LatestOccurrence(now) : now);
     }
 
     private static InvalidOperationException CreateLostException(string job, string key) =>

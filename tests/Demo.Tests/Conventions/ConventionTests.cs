@@ -62,7 +62,7 @@ public sealed partial class ConventionTests
     public void Core_code_neither_branches_on_the_store_kind_nor_refers_to_TestElection()
     {
         var offenders = Sources(Path.Combine(Election, "Core"))
-            .Where(file => Path.GetFileName(file) is not ("TestElection.cs" or "TestKeys.cs" or "TestPartitionRun.cs"))
+            .Where(file => Path.GetFileName(Path.GetDirectoryName(file)) != "Testing")
             .Where(file => CodeOf(file).Any(StoreSpecialCases().IsMatch));
         Assert.Empty(offenders);
     }

@@ -83,7 +83,7 @@ public sealed class TestElectionTenantTests
         tenants.AddRange([new("north"), new("ended", Ends: DateTimeOffset.UnixEpoch.AddYears(31))]);
         await test.RunJobAsync(node, "invoices");
 
-        Assert.Contains("lists no key", none.Message, StringComparison.Ordinal);
+        Assert.Contains("returns no key", none.Message, StringComparison.Ordinal);
         Assert.Equal(["north"], _bills);
     });
 

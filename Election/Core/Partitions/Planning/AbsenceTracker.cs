@@ -26,10 +26,11 @@ internal sealed class AbsenceTracker(PartitionService service, PlanLedger ledger
     public bool IsApplied(string key, KeyListing listing) =>
         _absences.GetValueOrDefault(key) is { IsApplied: true } absence && absence.Listing == listing;
 
-    /// <summary>Reads one batch of the records that are due, if any.</summary>
+    /// <summary>Reads one batch of the records that are due, and returns whether more are.</summary>
     /// <param name="keys">The keys that the next plan will have, or null if they are unknown.</param>
     /// <param name="cancellationToken">Cancels the reads.</param>
-    public async Task CheckAsync(IReadOnlyDictionary<string, PartitionKey>? keys, CancellationToken cancellationToken)
+    public async Task<bool> CheckAsync(
+        IReadOnlyDictionary<string, PartitionKey>? keys, CancellationToken cancellationToken)
     {
         Track(keys);
         var now = Clock.GetTimestamp();
@@ -38,11 +39,14 @@ internal sealed class AbsenceTracker(PartitionService service, PlanLedger ledger
             await ReadAsync([.. due.OrderBy(each => each.DueAt).Take(_records.ReadsPerRound)], cancellationToken);
 
         // Every node reads the plan that follows, so it waits for the last batch.
-        if (_hasFoundMore && due.Count <= _records.ReadsPerRound)
-        {
-            _hasFoundMore = false;
+        if (due.Count > _records.ReadsPerRound)
+            return true;
+
+        if (_hasFoundMore)
             Revision++;
-        }
+
+        _hasFoundMore = false;
+        return false;
     }
 
     private static bool HasApplied(JobRecord record, KeyListing listing)

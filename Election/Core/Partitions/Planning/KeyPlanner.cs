@@ -36,7 +36,8 @@ internal sealed class KeyPlanner(PartitionService service, Term term, PlanLedger
     private DateTimeOffset Now => Truncate(service.Work.Clock.GetUtcNow());
 
     /// <summary>Reads some records of keys whose times may not be applied yet. Call it before planning.</summary>
-    public Task CheckRecordsAsync(KeyCall? call, CancellationToken cancellationToken) =>
+    /// <returns>Whether more records are to be read.</returns>
+    public Task<bool> CheckRecordsAsync(KeyCall? call, CancellationToken cancellationToken) =>
         _absences.CheckAsync(call?.List.Keys, cancellationToken);
 
     /// <summary>Returns the plan with the keys of a call, or the same instance if nothing changes.</summary>

@@ -73,6 +73,13 @@ internal sealed record PartitionPlan(
     public KeyListing ListingOf(string key) =>
         WithOwing(Listings.GetValueOrDefault(key, KeyListing.None) with { HasTimes = ListedAt is not null });
 
+    /// <summary>Returns a key as its source has last returned it.</summary>
+    public PartitionKey KeyOf(string key)
+    {
+        var listing = ListingOf(key);
+        return new(key, listing.Begins, listing.Ends) { TimeZone = listing.TimeZone, IsPaused = listing.IsPaused };
+    }
+
     /// <summary>Adds to a key's listing when the job has owed its occurrences.</summary>
     public KeyListing WithOwing(KeyListing listing) =>
         listing with { OwedSince = OwedSince, FirstOwedAt = FirstOwedAt, OwedUntil = OwedUntil };
