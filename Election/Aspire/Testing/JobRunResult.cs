@@ -14,7 +14,7 @@ public sealed class JobRunResult
     /// <summary>Gets a value indicating whether the outcome is <c>done</c>.</summary>
     public bool Succeeded => Outcome == "done";
 
-    /// <summary>Gets the name of the replica that ran the job, or null if a partitioned job has no keys.</summary>
+    /// <summary>Gets the name of the replica that ran the job, or null if no key of a partitioned job ran.</summary>
     public string? Replica { get; }
 
     /// <summary>Gets the error of a failed run or the reason for a skipped one, and otherwise null.</summary>

@@ -123,15 +123,7 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     }
 
     private static Dictionary<string, PartitionKey> KeysOf(PartitionPlan plan) =>
-        plan.Keys.OfType<string>().ToDictionary(key => key, key =>
-        {
-            var listing = plan.ListingOf(key);
-            return new PartitionKey(key, listing.Begins, listing.Ends)
-            {
-                TimeZone = listing.TimeZone,
-                IsPaused = listing.IsPaused,
-            };
-        });
+        plan.Keys.OfType<string>().ToDictionary(key => key, plan.KeyOf);
 
     private static List<ObservedJob> Observe(
         PartitionMap map, List<(PartitionState Partition, JobState? State)> partitions, JobCommands commands)

@@ -146,7 +146,9 @@ internal sealed class AppHostCommands(IServiceProvider services)
             RunRequest.AllKeys => node.Work.Operator.Jobs.FindOwn(job)?.Count ?? 0,
             var keys => RunRequest.CountOf(keys),
         };
-        var omitted = result.Runs.DescribeOmitted() is { } text ? $". {text}" : "";
-        return [Ok, $"has requested a run of {job}{omitted}", $"{result.Request?.Id ?? 0}", $"{runs}"];
+        var omitted = result.Runs.DescribeOmitted();
+        var message = omitted is null ? $"has requested a run of {job}" : $"has requested a run of {job}. {omitted}";
+        string[] response = [Ok, message, $"{result.Request?.Id ?? 0}", $"{runs}"];
+        return runs > 0 ? response : [.. response, omitted ?? "The key source returns no keys."];
     }
 }

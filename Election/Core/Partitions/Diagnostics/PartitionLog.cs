@@ -58,7 +58,7 @@ internal static partial class PartitionLog
 
     [LoggerMessage(264, LogLevel.Warning,
         "Election '{Election}': {Count} keys of '{Job}' were removed, and the store has no room to track them. Their " +
-        "unfinished runs, if any, are hidden until the keys are listed again")]
+        "unfinished runs, if any, are hidden until the keys are returned again")]
     public static partial void RemovalsUntracked(ILogger logger, string election, string job, int count);
 
     [LoggerMessage(98, LogLevel.Error, "Election '{Election}': updating the partitions of '{Service}' failed")]
