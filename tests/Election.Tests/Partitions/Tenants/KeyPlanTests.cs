@@ -148,7 +148,7 @@ public sealed class KeyPlanTests
         _job.Keys.Clear();
         await _cluster.DelayAsync(60);
         Assert.Equal("Asia/Tokyo", (await ReadLedgerAsync()).Removed["north"].TimeZone);
-        await _job.Node.DismissJobAsync(Billing.Name, _job[0], "north");
+        await _job.Node.DismissUnfinishedRunsAsync(Billing.Name, new() { Key = "north" });
         await _cluster.DelayAsync(60);
 
         Assert.Empty(_job.Starts);
