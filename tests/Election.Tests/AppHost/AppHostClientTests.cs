@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Partitions;
 using AspireElection.Testing;
 using AspireElection.Tests.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
@@ -42,6 +44,25 @@ public sealed class AppHostClientTests : IAsyncLifetime
         var services = new ServiceCollection();
         AppHostClient.AddTo(services, "shop", name => name == AppHostProtocol.TokenVariable ? Token : null);
         Assert.Empty(services);
+    }
+
+    [Theory]
+    [InlineData(false, "The key source returns no keys.")]
+    [InlineData(true, "they did not exist at that occurrence: north")]
+    public async Task A_request_that_runs_no_key_says_whether_the_source_returns_any(bool hasKey, string reason)
+    {
+        PartitionKey[] keys = hasKey ? [new("north", Begins: DateTimeOffset.UtcNow.AddDays(1))] : [];
+        await _test.LeadAsync(await StartAsync(add: election => election.AddPartitionedJob(
+            "bill",
+            JobSchedule.Cron("0 2 * * *"),
+            (_, _) => Task.FromResult(keys.AsEnumerable()),
+            (_, _) => Task.CompletedTask)));
+        using var replica = await AcceptAsync();
+
+        var response = await RequestAsync(replica, AppHostProtocol.Run, "shop", "bill");
+
+        Assert.Equal(("ok", "0"), (response[0], response.ElementAtOrDefault(3)));
+        Assert.Contains(reason, response[4], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -161,7 +182,7 @@ public sealed class AppHostClientTests : IAsyncLifetime
         Assert.False(_listener.Pending());
     }
 
-    private async Task<Candidate> StartAsync(string token = Token)
+    private async Task<Candidate> StartAsync(string token = Token, Action<ElectionBuilder>? add = null)
     {
         var environment = new Dictionary<string, string>
         {
@@ -172,8 +193,9 @@ public sealed class AppHostClientTests : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(_log);
         AppHostClient.AddTo(builder.Services, "shop", environment.GetValueOrDefault);
-        builder.AddElection("shop", o => (o.LeaseDuration, o.WarmUp) = (TimeSpan.FromMinutes(1), false))
+        var election = builder.AddElection("shop", o => (o.LeaseDuration, o.WarmUp) = (TimeSpan.FromMinutes(1), false))
             .UseStore(_test);
+        add?.Invoke(election);
         _host = builder.Build();
         await _host.StartAsync();
         return _host.GetElection("shop");

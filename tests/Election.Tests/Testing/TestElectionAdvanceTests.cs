@@ -282,7 +282,7 @@ public sealed class TestElectionAdvanceTests
     }
 
     [Fact]
-    [Trait("suite", "slow")]
+    [Suite(TestSuite.Slow)]
     public async Task A_month_of_a_hundred_tenants_is_billed_on_time_with_real_threads()
     {
         string[] zones = ["Asia/Tokyo", "Europe/Berlin", "Asia/Kolkata", "UTC"];

@@ -38,7 +38,7 @@ internal sealed class KeyPlanner(PartitionService service, Term term, PlanLedger
     /// <summary>Reads some records of keys whose times may not be applied yet. Call it before planning.</summary>
     /// <returns>Whether more records are to be read.</returns>
     public Task<bool> CheckRecordsAsync(KeyCall? call, CancellationToken cancellationToken) =>
-        _absences.CheckAsync(call?.List.Keys, cancellationToken);
+        Cron is null ? Task.FromResult(false) : _absences.CheckAsync(call?.List.Keys, cancellationToken);
 
     /// <summary>Returns the plan with the keys of a call, or the same instance if nothing changes.</summary>
     /// <param name="stored">The plan that the ledger has or has lost.</param>

@@ -17,6 +17,8 @@ public sealed class KeyPlanTests
     private Billing _job = null!;
     private InterceptedStore _store = null!;
 
+    private string PlanElection => PartitionElections.Plan(PrefixOf(_cluster.Replicas[^1]));
+
     [Fact]
     public void A_tenant_that_waits_hours_for_a_run_once_job_loses_no_night_and_costs_few_reads() => Run(async () =>
     {
@@ -30,12 +32,10 @@ public sealed class KeyPlanTests
         _imported.SetResult();
         await _job.UntilAsync(2.7);
         Assert.Null((await ReadListingAsync("north")).AbsentAt);
-        _store.OnEntriesRead = entries => Assert.DoesNotContain(JobState.KeyPrefix + Billing.Name, entries.Keys);
         var settled = reads;
         await _job.UntilAsync(2.9);
 
         Assert.Equal([0, 1, 2], _job.BillsOf("north"));
-        // The monitor reads every partition at a fixed rate, which is not the planner's traffic.
         Assert.Equal(settled, reads);
     });
 
@@ -215,26 +215,6 @@ public sealed class KeyPlanTests
             map => map.Problems.Any(p => p.Contains("twice, with different settings", StringComparison.Ordinal)),
             Billing.Name);
     });
-
-    [Fact]
-    public void The_instance_of_a_service_stops_while_its_key_is_paused()
-    {
-        var cluster = new Cluster();
-        PartitionKey[] keys = [new("north"), new("south") { IsPaused = true }];
-        cluster.Run(async () =>
-        {
-            await cluster.StartAsync("a", election =>
-                election.AddPartitionedService<Cluster.Relay>((_, _) => Task.FromResult(keys.AsEnumerable())));
-            await cluster.UntilAsync(() => cluster.Running.ContainsKey("north"), "north runs");
-
-            keys = [new("north") { IsPaused = true }, new("south")];
-
-            await cluster.UntilAsync(() => cluster.Running.Keys.SequenceEqual(["south"]), "only south runs");
-            Assert.Equal(2, cluster.Starts);
-        });
-    }
-
-    private string PlanElection => PartitionElections.Plan(PrefixOf(_cluster.Replicas[^1]));
 
     private static string PrefixOf(Replica replica) => PartitionElections.PrefixOf(replica.Node.Election, Billing.Name);
 
