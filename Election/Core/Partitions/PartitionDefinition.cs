@@ -16,10 +16,10 @@ internal sealed record PartitionDefinition(
 {
     public string Name => Work.Name;
 
-    /// <summary>Whether the keys have occurrences, so that it matters when they were listed.</summary>
+    /// <summary>Whether the keys have occurrences, so that it matters when they were returned.</summary>
     public bool TracksListings => Count == 0 && Work.Schedule is { IsCron: true };
 
-    /// <summary>The most keys that all key sources of the election may list together.</summary>
+    /// <summary>The most keys that all key sources of the election may return together.</summary>
     public int MaxKeys { get; init; } = PartitionElections.MaxPartitions;
 
     /// <summary>

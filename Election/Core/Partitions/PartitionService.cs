@@ -39,7 +39,7 @@ internal sealed class PartitionService(
     public bool IsEnabled => !Context.Node.IsPassive && !definition.Work.Override.IsDisabled &&
         Context.Node.State.Exclusion == Exclusion.None;
 
-    /// <summary>The most keys that the key source may list. It may always keep as many as it has.</summary>
+    /// <summary>The most keys that the key source may return. It may always keep as many as it has.</summary>
     public int KeyLimit
     {
         get

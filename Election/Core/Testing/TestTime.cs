@@ -17,13 +17,13 @@ internal sealed class TestTime(
 
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>How long the clock stands still for work that has already waited for it once.</summary>
+    /// <summary>How long the clock is not moved for work that has already waited for it once.</summary>
     private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The lead of a call of the key sources, and the first step for work that waits.</summary>
     private static readonly TimeSpan SmallStep = TimeSpan.FromSeconds(1);
 
-    /// <summary>The jobs and callbacks that have made no progress while the clock stood still.</summary>
+    /// <summary>The jobs and callbacks that have made no progress while the clock did not move.</summary>
     private readonly HashSet<object> _waitsForClock = [];
     private int _isAdvancing;
 

@@ -37,7 +37,7 @@ internal sealed record PartitionPlan(
         ReadOnlyDictionary<string, KeyListing>.Empty;
 
     /// <summary>
-    /// When a listing had these keys. Null unless the planner has recorded the listings of a cron job.
+    /// When the source returned these keys. Null unless the planner has recorded the listings of a cron job.
     /// </summary>
     public DateTimeOffset? ListedAt { get; init; }
 

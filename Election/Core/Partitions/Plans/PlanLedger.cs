@@ -39,8 +39,8 @@ internal sealed class PlanLedger(ILedger ledger, string election, TimeProvider c
     public PartitionPlan? Plan { get; private set; }
 
     /// <summary>
-    /// When a listing had the plan's keys, or null if that is unknown. No occurrence has passed between that time and
-    /// the last such listing.
+    /// When the source returned the plan's keys, or null if that is unknown. No occurrence has passed between that
+    /// time and the last such call.
     /// </summary>
     public DateTimeOffset? ListedAt => _listedAt > Plan?.ListedAt ? _listedAt : Plan?.ListedAt;
 
