@@ -25,7 +25,8 @@
       if (!isShown(parent) || isClipped(parent)) continue;
       const range = document.createRange();
       range.selectNodeContents(node);
-      const box = range.getBoundingClientRect();
+      // Text that ends in an ellipsis is not drawn beyond its element.
+      const box = (getComputedStyle(parent).textOverflow === "ellipsis" ? parent : range).getBoundingClientRect();
       if (box.width > 0) yield { text: node.nodeValue.trim().slice(0, 40), parent, box };
     }
   }

@@ -6,7 +6,7 @@ namespace AspireElection.Partitions;
 /// <summary>What the record of one partition says about the runs that it has left to do.</summary>
 /// <param name="Unfinished">The <see cref="JobState.UnfinishedCount"/>.</param>
 /// <param name="Owed">The <see cref="JobState.OwedCount"/>.</param>
-/// <param name="NextRun">The <see cref="JobState.NextRun"/>.</param>
+/// <param name="NextRun">The <see cref="JobState.NextRun"/>, unless the partition has failed or was removed.</param>
 /// <param name="Deadline">Null unless the partition has been without an owner and a pause since the read.</param>
 internal sealed record ScannedPartition(long Unfinished, long Owed, DateTimeOffset? NextRun, JobDeadline? Deadline);
 
@@ -24,7 +24,7 @@ internal sealed class OutstandingRuns(ImmutableDictionary<string, ScannedPartiti
     /// <summary>Returns the job's next run. One partition's state shows it, unless the keys have time zones.</summary>
     public DateTimeOffset? FindNextRun(PartitionMap map, JobState? sample) =>
         map.HasTimeZones && sample is { HasCronSchedule: true }
-            ? partitions.Values.Min(partition => partition.NextRun)
+            ? partitions.Values.Min(partition => partition.NextRun) ?? sample.NextRun
             : sample?.NextRun;
 
     /// <summary>

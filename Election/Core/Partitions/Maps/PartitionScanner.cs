@@ -39,7 +39,10 @@ internal sealed class PartitionScanner(TimeProvider clock)
         return _runs = new OutstandingRuns(_runs.Partitions.SetItems(scanned)).UpdateFor(map);
     }
 
-    private static ScannedPartition Describe(PartitionState partition, JobState? state) => new(
-        state?.UnfinishedCount ?? 0, state?.OwedCount ?? 0, partition.IsRemoved ? null : state?.NextRun,
-        state?.View.Deadline);
+    private static ScannedPartition Describe(PartitionState partition, JobState? state)
+    {
+        // The next run of a failed partition is its retry.
+        var nextRun = partition is { IsRemoved: false, Status: not PartitionStatus.Failed } ? state?.NextRun : null;
+        return new(state?.UnfinishedCount ?? 0, state?.OwedCount ?? 0, nextRun, state?.View.Deadline);
+    }
 }

@@ -207,7 +207,7 @@ internal sealed class PartitionLease
                 return work.IsRunning ? SlotState.Running : SlotState.Owned;
 
             // The planner would move a refused partition, and so begin a new term while the other election may live.
-            var failedInEarlierTerm = work is ScheduledJob { Error: null };
+            var failedInEarlierTerm = work is ScheduledJob { Error: null, HasUnknownZone: false };
             return failedInEarlierTerm || Refusal?.HasOccurred == true ? SlotState.FailedEarlier : SlotState.Failed;
         }
     }

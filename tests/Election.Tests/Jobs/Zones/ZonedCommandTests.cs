@@ -214,6 +214,25 @@ public sealed class ZonedCommandTests
     });
 
     [Fact]
+    public void A_key_with_an_unknown_zone_is_tried_on_another_node_and_keeps_its_night() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new WorldwideTenants(cluster);
+            await job.StartAsync();
+            await job.StartAsync();
+            await cluster.DelayAsync(60);
+            var moves = (await job.Node.GetPartitionsAsync(Name)).Moves.Sum(move => move.Count);
+
+            await job.ChangeAsync("tokyo", key => key with { TimeZone = "Asia/Tokio" });
+            await job.UntilAsync(0.5);
+            Assert.True((await job.Node.GetPartitionsAsync(Name)).Moves.Sum(move => move.Count) > moves);
+            Assert.Empty(await job.TakeBillsAsync());
+
+            await job.ChangeAsync("tokyo", key => key with { TimeZone = TimeZones.Tokyo });
+            Assert.Equal(["tokyo 1 Jan 09:05 +09:00"], await job.TakeBillsAsync());
+        });
+
+    [Fact]
     public void A_job_without_a_cron_schedule_runs_a_key_whatever_its_zone() => Deployment.Run(async cluster =>
     {
         var job = new WorldwideTenants(cluster) { Schedule = JobSchedule.Manual };

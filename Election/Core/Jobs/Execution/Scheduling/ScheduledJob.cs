@@ -69,6 +69,9 @@ internal sealed class ScheduledJob : ActiveWork
     /// <summary>Whether the stored state cannot be parsed. It stays in the ledger until a run is requested.</summary>
     public bool HasUnreadableRecord { get => _hasUnreadableRecord; init => _hasUnreadableRecord = value; }
 
+    /// <summary>Whether this node does not know the time zone of the partition's key.</summary>
+    public bool HasUnknownZone => _zoneError is not null;
+
     /// <inheritdoc cref="RecordWriter.Error"/>
     public string? WriteError => _journal.WriteError;
 
