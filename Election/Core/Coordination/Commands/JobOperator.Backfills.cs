@@ -14,6 +14,7 @@ internal sealed partial class JobOperator
         var isPast = scheduledTime <= Now && JobState.NullIfImplausible(scheduledTime) is not null;
         var backfill = new Backfill(Invariant($"The time {scheduledTime:u}"), isPast, NeedsHistory: false)
         {
+            Parameter = nameof(scheduledTime),
             ListOccurrences = target => target.ListOccurrencesAt(scheduledTime),
             ExplainMismatch = schedule => Invariant(
                 $"is not an occurrence of the job '{job}', whose schedule is '{schedule}'. ") +
@@ -31,6 +32,7 @@ internal sealed partial class JobOperator
         var isPast = date <= DateOnly.FromDateTime(now.UtcDateTime).AddDays(1) && date.Year > 2000;
         var backfill = new Backfill(Invariant($"The date {date:O}"), isPast, NeedsHistory: true)
         {
+            Parameter = nameof(date),
             ListOccurrences = target => target.ListOccurrencesOn(date, now),
             ExplainMismatch = schedule => $"has no past occurrence of the job '{job}', whose schedule is '{schedule}'.",
         };
@@ -40,7 +42,7 @@ internal sealed partial class JobOperator
     /// <summary>Returns one request for each time, oldest first.</summary>
     private static List<RunRequest> ToBackfillRequests(List<(RunTarget Target, KeyOccurrences Run)> runs)
     {
-        // Only the offset tells an owner the date of an occurrence that belongs to an earlier schedule.
+        // An owner derives the date of an earlier schedule's occurrence from its offset.
         var requests =
             from each in runs
             let isCurrent = each.Target.Schedule!.HasOccurrenceAt(each.Run.First)
@@ -159,7 +161,8 @@ internal sealed partial class JobOperator
     /// <param name="NeedsHistory">Whether the occurrences depend on each partition's past runs.</param>
     private sealed record Backfill(string Subject, bool IsPast, bool NeedsHistory)
     {
-        private const string Parameter = "scheduledTime";
+        /// <summary>The name of the argument that has the time or the date.</summary>
+        public required string Parameter { get; init; }
 
         public required Func<RunTarget, IEnumerable<KeyOccurrences>> ListOccurrences { get; init; }
 

@@ -2,7 +2,7 @@ using AspireElection.Partitions;
 
 namespace AspireElection.Jobs;
 
-/// <summary>A job or partition that a command may run. Each partition has the occurrences of its own zone.</summary>
+/// <summary>A job or partition that a command may run. A partition has the occurrences of its key's zone.</summary>
 /// <param name="Source">The key as its source returns it, or null for the leader.</param>
 /// <param name="Observed">What the store has about it.</param>
 /// <param name="Schedule">Its cron schedule without the key's times, or null if this node knows none.</param>
