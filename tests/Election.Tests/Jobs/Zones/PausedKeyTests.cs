@@ -1,7 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
-using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Jobs.Ordinary;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
