@@ -1,4 +1,3 @@
-using AspireElection.Jobs;
 using AspireElection.Tests.Jobs.Ordinary;
 using static AspireElection.Tests.Jobs.Occurrences.Tenants;
 
