@@ -48,6 +48,11 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
                 return await QueryAsync(() => GetJobAsync(job));
             case ["cache"]:
                 return await QueryAsync(() => NodeCache.ReadAsync(services));
+            case ["tenants"]:
+                return await QueryAsync(() => NightlyJob.ReadAsync(election));
+            case ["tenants", var json]:
+                NightlyJob.SetKeys(json);
+                return null;
             case ["fence"]:
                 return await WriteFencedAsync();
             case ["standby", var value]:

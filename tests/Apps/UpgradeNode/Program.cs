@@ -41,6 +41,12 @@ internal static class Program
         if (args.Contains(YearlyJobs.Flag))
             YearlyJobs.AddTo(election, isManual: args.Contains(YearlyJobs.ManualFlag));
 
+        if (Array.Find(args, arg => arg.StartsWith(NightlyJob.Flag, StringComparison.Ordinal)) is { } tenants)
+        {
+            NightlyJob.SetKeys(tenants[NightlyJob.Flag.Length..]);
+            NightlyJob.AddTo(election, args);
+        }
+
         using var host = builder.Build();
         await host.StartAsync();
         var commands = new NodeCommands(host.GetElection(Workload.Election), store, leader, host.Services);

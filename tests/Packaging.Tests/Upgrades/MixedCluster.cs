@@ -24,6 +24,9 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
         _ => new MariaDbServer(),
     };
 
+    /// <summary>Further environment variables of every node.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
     public bool HasCache => hasCache;
 
     public UpdateJournal Journal { get; } = new();
@@ -47,8 +50,8 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
     public UpgradeNodeProcess Start(NodeBuild build, params string[] flags)
     {
         string[] arguments = hasCache ? [store, NodeCache.Flag, .. flags] : [store, .. flags];
-        var node = new UpgradeNodeProcess(
-            $"{build.Name}-{_started.Count + 1}", build, arguments, _server.ConnectionString, Journal);
+        var variables = Variables.Append(new(NodeStore.ConnectionStringVariable, _server.ConnectionString));
+        var node = new UpgradeNodeProcess($"{build.Name}-{_started.Count + 1}", build, arguments, variables, Journal);
         _started.Add(node);
         _running.Add(node);
         return node;
@@ -111,7 +114,12 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
 
     /// <summary>Waits until every node reads a job state that satisfies a condition.</summary>
     public Task UntilAllReadAsync(string job, string description, Func<JobView, bool> condition) =>
-        UntilAsync($"all nodes read that {description}", () => AllReportAsync($"job {job}", condition));
+        UntilAllReportAsync($"job {job}", description, condition);
+
+    /// <summary>Waits until the result of a query satisfies a condition on every node.</summary>
+    public Task UntilAllReportAsync<T>(string query, string description, Func<T, bool> condition)
+        where T : class =>
+        UntilAsync($"all nodes read that {description}", () => AllReportAsync(query, condition));
 
     public Task UntilAllListAsync(string job, int[] years) => UntilAsync(
         $"all nodes list {string.Join(' ', years)}",

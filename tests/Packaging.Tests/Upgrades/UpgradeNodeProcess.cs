@@ -15,16 +15,23 @@ internal sealed class UpgradeNodeProcess : IAsyncDisposable
     private readonly Task _reading;
 
     public UpgradeNodeProcess(
-        string id, NodeBuild build, string[] arguments, string connectionString, UpdateJournal journal)
+        string id,
+        NodeBuild build,
+        string[] arguments,
+        IEnumerable<KeyValuePair<string, string>> variables,
+        UpdateJournal journal)
     {
         Id = id;
-        _process = Process.Start(new ProcessStartInfo("dotnet", [build.Assembly, id, .. arguments])
+        var start = new ProcessStartInfo("dotnet", [build.Assembly, id, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { [NodeStore.ConnectionStringVariable] = connectionString },
-        })!;
+        };
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+
+        _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => _errors.Enqueue(line.Data ?? "");
         _process.BeginErrorReadLine();
         _reading = ReadOutputAsync(journal);
