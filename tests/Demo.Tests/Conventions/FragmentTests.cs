@@ -14,6 +14,7 @@ public sealed class FragmentTests
         global using AspireElection.Fencing;
         global using AspireElection.Hosting;
         global using AspireElection.Jobs;
+        global using AspireElection.Partitions;
         global using Microsoft.EntityFrameworkCore;
         global using Microsoft.EntityFrameworkCore.Migrations;
         global using Microsoft.Extensions.Diagnostics.HealthChecks;
