@@ -14,7 +14,7 @@ internal static class FixtureParts
     ];
 
     public static IEnumerable<string> Partitioned =>
-        ["partitions", "key-requests", "key-occurrences", "key-times", "listings"];
+        ["partitions", "key-requests", "key-occurrences", "key-times", "listings", "key-settings", "last-command"];
 
     public static IEnumerable<string> Caches => ["cache", "refreshed-cache", "lossy-cache", "unshared-cache"];
 
@@ -36,6 +36,8 @@ internal static class FixtureParts
         "owed" => new OwedPart(),
         "key-times" => new KeyTimesPart(),
         "listings" => new ListingsPart(),
+        "key-settings" => new KeySettingsPart(),
+        "last-command" => new LastCommandPart(),
         "environment" => new EnvironmentPart(),
         "step-table" => new StepTablePart(),
         "steps" => new StepsPart(isChanged: true),
