@@ -60,7 +60,8 @@ internal sealed class KeySettingsPart : FixturePart
     public override async Task RecordAsync(FixtureNode leader)
     {
         await leader.UntilKeyAsync(Job, Renewed, "has run", state => state is { LastSuccess: not null, OwedCount: 0 });
-        await leader.UntilKeyAsync(Job, Held, "has moved", state => state.Schedule.EndsWith(TimeZones.NewYork));
+        await leader.UntilKeyAsync(
+            Job, Held, "has moved", state => state.Schedule.EndsWith(TimeZones.NewYork, StringComparison.Ordinal));
     }
 
     public override async Task CheckStoredAsync(FixtureNode standby, FixtureHeader recorded)

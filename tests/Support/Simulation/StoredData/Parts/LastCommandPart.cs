@@ -2,7 +2,6 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 using static AspireElection.Tests.StoredData.Parts.OccurrencesPart;
-using static AspireElection.Tests.StoredData.YearlyRuns;
 
 namespace AspireElection.Tests.StoredData.Parts;
 
