@@ -26,6 +26,7 @@ internal sealed class ScheduledJob : ActiveWork
     private OtherKind? _otherKind;
     private string? _lastError;
     private volatile string? _zoneError;
+    private bool _lacksStoredZone;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
@@ -52,6 +53,8 @@ internal sealed class ScheduledJob : ActiveWork
             : journal.History;
         var commands = term.ExchangeCommands(_job, _history.Plan.Control, existed);
         _otherKind = commands.OtherKind;
+        _lacksStoredZone = _job.Schedule.InZone(commands.Listing?.TimeZone) is null && stored.HasCronSchedule &&
+            JobSchedule.ParseCron(stored.Schedule) is null;
         Plan = _acknowledged = Restore(commands, now);
         if (!existed && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
             Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
@@ -128,6 +131,13 @@ internal sealed class ScheduledJob : ActiveWork
             _otherKind = other;
         }
 
+        CheckKeyZone(commands.Listing);
+        if (_lacksStoredZone && _zoneError is null)
+        {
+            Plan = Restore(commands, now);
+            _lacksStoredZone = false;
+        }
+
         if (Slot.TakeRunRequest())
             Plan = JobRules.OnRequested(Plan, RunIds.OfLocalRequest(Term.Leadership.Token, Slot.StartedRuns), now.Wall);
 
@@ -136,7 +146,6 @@ internal sealed class ScheduledJob : ActiveWork
         if (schedule.Within(Plan.Schedule) != Plan.Schedule && !Plan.IsRemoved)
             Plan = JobRules.Update(JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now), commands, now);
 
-        CheckKeyZone(commands.Listing);
         if (Plan.Failures == Plan.Failures.WithoutFailedAttempts())
         {
             Error = null;
@@ -159,6 +168,13 @@ internal sealed class ScheduledJob : ActiveWork
         if (HasUnreadableRecord)
         {
             KeepUnreadableRecord();
+            return;
+        }
+
+        // Another node knows the zone, and continues the stored plan. This one's is only an approximation.
+        if (_lacksStoredZone)
+        {
+            _hasBegun = true;
             return;
         }
 
@@ -230,7 +246,7 @@ internal sealed class ScheduledJob : ActiveWork
     private void CheckKeyZone(KeyListing? listing)
     {
         var zone = listing is { RemovedAt: null } ? listing.TimeZone : null;
-        var error = Plan.Schedule.InZone(zone) is null
+        var error = _job.Schedule.InZone(zone) is null
             ? TimeZoneSupport.Detect().ExplainMissing(UntrustedText.Line(zone!))
             : null;
         if (error is not null && error != _zoneError)

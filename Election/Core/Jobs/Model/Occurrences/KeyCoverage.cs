@@ -16,6 +16,10 @@ internal sealed record KeyCoverage(DateTimeOffset Through)
         init => field = [.. value?.Where(gap => gap?.IsPlausible == true).TakeLast(MaxGaps) ?? []];
     }
 
+    /// <summary>Since when a key that has never had a known zone is planned in the job's, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ProvisionalSince { get; init => field = JobState.NullIfImplausible(value); }
+
     [JsonIgnore]
     public bool IsPlausible => JobState.NullIfImplausible(Through) is not null;
 

@@ -46,7 +46,7 @@ internal static partial class JobRules
     private static bool IsDateServed(JobPlan plan, DateTimeOffset occurrence, DateTimeOffset now)
     {
         // A date in the future was served by a clock that was ahead.
-        if (plan is not { Edit: not null, LastServed: { } served } || served - now > Moment.MaxClockSkew)
+        if (plan.LastServed is not { } served || served - now > Moment.MaxClockSkew)
             return false;
 
         return occurrence.Date <= served.Date && plan.Schedule.IsAtMostDaily(occurrence);
@@ -74,7 +74,7 @@ internal static partial class JobRules
         var coverage = isDaily ? plan.Coverage?.WithoutDatesFrom(position.Date) : plan.Coverage;
         return MoveSchedule(plan, plan.Schedule.NextAfter(position.AddTicks(-1)), now) with
         {
-            Edit = plan.Edit! with { First = position },
+            Edit = plan.Edit is { } edit ? edit with { First = position } : null,
             Coverage = coverage is null ? null : coverage with { Through = position.AddTicks(-1) },
         };
     }
@@ -87,8 +87,12 @@ internal static partial class JobRules
             return GiveUp(plan, time);
 
         // An extra run is never listed, so nothing would show that its date is still without a success.
-        if (plan.Current is { Cause: RunCause.Request } && !(plan.LastDone >= served) && !plan.Backlog.Contains(served))
-            plan = plan with { Backlog = plan.Backlog.List(ToRange(plan, JobRun.Scheduled(served))) };
+        var isUnrecorded = !(plan.LastDone >= served) && !plan.Backlog.Contains(served);
+        if (isUnrecorded && plan.Current is { Cause: RunCause.Request } extra)
+        {
+            var run = JobRun.Scheduled(served) with { Attempts = extra.Attempts };
+            plan = plan with { Backlog = plan.Backlog.List(ToRange(plan, run)) };
+        }
 
         return plan with { Continuation = new(served, time) };
     }
@@ -107,8 +111,8 @@ internal static partial class JobRules
             return plan;
 
         plan = plan with { Continuation = continuation with { HasBegun = true } };
-        // An owed occurrence gets its attempts anyway.
-        var unfinished = current ?? (plan.Backlog.Listed.Find(time) is { } listed
+        // An owed occurrence gets its attempts anyway, and one that a key has gained late waits for an operator.
+        var unfinished = current ?? (plan.Backlog.Listed.Find(time) is { Attempts: > 0 } listed
             ? JobRun.Scheduled(time) with { Attempts = listed.Attempts }
             : null);
         if (unfinished is null || !MayContinue(plan, continuation, now))

@@ -36,9 +36,10 @@ internal static partial class JobRules
             plan = CloseOccurrence(plan, planned!.Value, RunState.Missed);
 
         var next = edited.Unbounded.NextAfter(now.Wall);
-        var first = counterpart < next && !plan.Control.IsDisabled ? counterpart : next;
+        var wasEnabled = !plan.Control.IsDisabled || counterpart <= plan.Control.DisabledAt;
+        var first = counterpart < next && wasEnabled ? counterpart : next;
         plan = plan with { Schedule = edited, Edit = DescribeEdit(plan, now), Continuation = null };
-        plan = MoveToUnservedDate(plan, first, now);
+        plan = SeparateFromLastDue(MoveToUnservedDate(plan, first, now), now);
         if (plan.Scheduled?.Wall is not { } position || position > now.Wall)
             return plan;
 
@@ -48,6 +49,22 @@ internal static partial class JobRules
 
         plan = MoveSchedule(ForgetClosedRun(CloseWaitingRun(plan)), edited.NextAfter(now.Wall), now);
         return PassOver(plan, position, now.Wall.AddTicks(1), plan.Control.HasAnyPause);
+    }
+
+    /// <summary>
+    /// After a move by a whole day, the next date has the instant of the last one, and instants identify runs and their
+    /// commits. That date's run is therefore a second later.
+    /// </summary>
+    private static JobPlan SeparateFromLastDue(JobPlan plan, Moment now)
+    {
+        if (plan.Scheduled?.Wall is not { } position || position != plan.LastServed)
+            return plan;
+
+        var run = JobRun.Scheduled(position.AddSeconds(1));
+        plan = MoveSchedule(ForgetClosedRun(CloseWaitingRun(plan)), plan.Schedule.NextAfter(position), now);
+        return plan.Owes
+            ? plan with { Backlog = plan.Backlog.Owe(ToRange(plan, run)) }
+            : CloseOccurrence(plan, run.Time, RunState.Missed);
     }
 
     /// <summary>Call it while the plan has the previous schedule. Its first occurrence is set later.</summary>

@@ -11,6 +11,7 @@ internal static partial class JobRules
         if (plan is { Scheduled: null, Coverage: null, Schedule.Ends: null })
             return BeginKey(plan, listing, now);
 
+        plan = LeaveProvisionalZone(plan, listing, now);
         if ((listing.Begins, listing.Ends) == (plan.Schedule.Begins, plan.Schedule.Ends))
             return plan;
 
@@ -31,7 +32,36 @@ internal static partial class JobRules
         if (isAdded && listing.FirstOwedAt is { } firstOwedAt)
             coverage = coverage.WithGap(plan.Schedule, firstOwedAt.AddTicks(1), absentAt.AddTicks(1));
 
+        if (plan.Schedule.InZone(listing.TimeZone) is null)
+        {
+            var dueAfter = listing.Begins is null ? listing.ListedSince ?? absentAt : absentAt;
+            coverage = coverage with { ProvisionalSince = dueAfter };
+        }
+
         return AdoptTimes(plan with { Coverage = coverage }, listing, now);
+    }
+
+    /// <summary>
+    /// Plans a key again whose zone has been unknown from its beginning. Nothing has run, and the zone decides which
+    /// date is its first.
+    /// </summary>
+    private static JobPlan LeaveProvisionalZone(JobPlan plan, KeyListing listing, Moment now)
+    {
+        if (plan.Coverage?.ProvisionalSince is not { } since || plan.Schedule.InZone(listing.TimeZone) is not { } known)
+            return plan;
+
+        var (earlier, _) = plan.Coverage.Take(since.AddTicks(1), DateTimeOffset.MaxValue);
+        plan = plan with
+        {
+            Schedule = known,
+            Current = null,
+            Failures = FailureState.None,
+            Backlog = plan.Backlog.Remove(since.AddTicks(1), DateTimeOffset.MaxValue),
+            LastServed = null,
+            Edit = null,
+            Coverage = earlier with { ProvisionalSince = null },
+        };
+        return MoveToUnservedDate(NoteServedDates(plan), known.Unbounded.NextAfter(since), now);
     }
 
     /// <summary>Returns until when the source surely lacked the key, or had its earlier times.</summary>

@@ -48,7 +48,7 @@ internal static partial class JobRules
         foreach (var dismissal in commands.Dismissals?.ListAfter(plan.ServedDismissal, commands.Key) ?? [])
         {
             var (from, through) = (dismissal.At!.Value, dismissal.Through ?? dismissal.At.Value);
-            plan = EndReport(plan, dismissal);
+            plan = EndReport(NoteServedDates(plan), dismissal);
             // The next term would list a closed current run again.
             if (plan.Current is { } current && dismissal.Covers(current.Time))
                 plan = ForgetClosedRun(MarkRetryServed(plan));

@@ -20,6 +20,12 @@ internal static partial class JobRules
 
         var isEdited = !isNew && past.Plan.Schedule != schedule.ToString();
         var previous = isEdited ? JobSchedule.ParseCron(past.Plan.Schedule) : null;
+        if (previous is null && isEdited && schedule.IsCron && JobSchedule.IsCronText(past.Plan.Schedule))
+        {
+            previous = schedule;
+            past = past with { Plan = MoveIntoZone(past.Plan, schedule) };
+        }
+
         var plan = NoteServedDates(PlanConverter.Load(past, previous ?? schedule, policy, now));
         // A change in the far future comes from a wrong clock.
         if (commands.Disabling?.At <= now.Wall + Moment.MaxClockSkew)
@@ -80,6 +86,23 @@ internal static partial class JobRules
         Current = lost with { State = RunState.WaitingAfterInterruption, RepeatAt = now.After(default) },
         Failures = plan.Failures with { DueSince = dueSince },
     };
+
+    /// <summary>This node lacks the stored schedule's zone, so the new schedule continues from the same date.</summary>
+    private static SavedPlan MoveIntoZone(SavedPlan stored, JobSchedule schedule)
+    {
+        if (stored.Scheduled is not { } position)
+            return stored;
+
+        var from = schedule.IsAtMostDaily(position) ? schedule.FirstOnOrAfter(position.Date) ?? position : position;
+        var through = from.AddTicks(-1);
+        return stored with
+        {
+            Scheduled = (schedule with { Begins = stored.Begins, Ends = stored.Ends }).NextAfter(through),
+            Coverage = stored.Coverage is { } coverage ? coverage with { Through = through } : null,
+            // It keeps the current run in its own zone.
+            Edit = stored.Edit ?? (stored.LastServed is { } served ? new(served, WasDaily: true, from) : null),
+        };
+    }
 
     /// <summary>A retry has no backoff, so one that keeps crashing its nodes is not repeated.</summary>
     private static JobPlan RecoverRetry(JobPlan plan, JobHistory past, JobRetry policy, Moment now)
