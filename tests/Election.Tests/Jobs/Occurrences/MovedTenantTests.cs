@@ -61,6 +61,16 @@ public sealed class MovedTenantTests
     }
 
     [Fact]
+    public async Task A_time_that_daylight_saving_skips_until_midnight_keeps_its_date()
+    {
+        await using var shop = await Shop.StartAsync(new(Key) { TimeZone = "America/Nuuk" }, "30 23 * * *");
+
+        await shop.AdvanceAsync(hours: 29 * 24);
+
+        Assert.Equal(Enumerable.Range(1, 29), shop.Bills.Select(time => time.Day));
+    }
+
+    [Fact]
     public void A_stored_zone_that_no_longer_exists_loses_no_date()
     {
         var served = new DateTimeOffset(2027, 3, 1, 2, 0, 0, TimeSpan.FromHours(-8));
@@ -76,8 +86,8 @@ public sealed class MovedTenantTests
 
         var plan = JobRules.Restore(past, schedule, JobRetry.Default, 0, default, new(served.AddDays(2), default));
 
-        Assert.Equal([2, 3, 4], plan.Backlog.Owed.Ranges.SelectMany(range => range.ListTimes()).Select(t => t.Day));
-        Assert.Equal(5, plan.Scheduled!.Value.Wall.Day);
+        Assert.Equal([2, 3], plan.Backlog.Owed.Ranges.SelectMany(range => range.ListTimes()).Select(t => t.Day));
+        Assert.Equal(4, plan.Scheduled!.Value.Wall.Day);
     }
 
     private sealed class Shop : IAsyncDisposable
@@ -85,12 +95,12 @@ public sealed class MovedTenantTests
         private readonly TestElection _test = new(new FakeTimeProvider(Start));
         private readonly IHost _host;
 
-        private Shop()
+        private Shop(string expression)
         {
             var builder = Host.CreateEmptyApplicationBuilder(settings: null);
             builder.AddElection("shop").UseStore(_test).AddPartitionedJob(
                 "bill",
-                JobSchedule.Cron("0 2 * * *").RunEveryOccurrence(),
+                JobSchedule.Cron(expression).RunEveryOccurrence(),
                 (_, _) => Task.FromResult<IEnumerable<PartitionKey>>([.. Keys]),
                 (context, _) =>
                 {
@@ -106,9 +116,9 @@ public sealed class MovedTenantTests
 
         public Candidate Node => _host.GetElection("shop");
 
-        public static async Task<Shop> StartAsync(PartitionKey key)
+        public static async Task<Shop> StartAsync(PartitionKey key, string expression = "0 2 * * *")
         {
-            var shop = new Shop();
+            var shop = new Shop(expression);
             shop.Keys.Add(key);
             await shop._host.StartAsync();
             await shop._test.LeadAsync(shop.Node);

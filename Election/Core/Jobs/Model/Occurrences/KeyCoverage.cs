@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 namespace AspireElection.Jobs;
 
 /// <summary>Which occurrences a partition has not scheduled, because they were outside its key's times.</summary>
-/// <param name="Through">The time since which the key's times and its schedule have stayed the same.</param>
+/// <param name="Through">
+/// Each occurrence through this time was scheduled or is in a gap, and the key's present times and schedule apply to
+/// the later ones. It is just before the position if that was ahead at the last change.
+/// </param>
 internal sealed record KeyCoverage(DateTimeOffset Through)
 {
     /// <summary>A key needs a gap for each time that it has ended or was edited. The oldest are dropped.</summary>

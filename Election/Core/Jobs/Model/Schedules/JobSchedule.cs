@@ -279,7 +279,10 @@ public sealed record JobSchedule
     internal bool Includes(DateTimeOffset time) => !(time < Begins || time >= Ends);
 
     /// <summary>Returns a time with the offset of a cron schedule's zone, or in UTC for another schedule.</summary>
-    internal DateTimeOffset ToLocal(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, Zone ?? TimeZoneInfo.Utc);
+    internal DateTimeOffset ToLocal(DateTimeOffset time) =>
+        Times?.NextAfter(time.AddTicks(-1)) is { } occurrence && occurrence == time
+            ? occurrence
+            : TimeZoneInfo.ConvertTime(time, Zone ?? TimeZoneInfo.Utc);
 
     /// <summary>Returns the first cron occurrence from a local date on, whatever the beginning and the end.</summary>
     internal DateTimeOffset? FirstOnOrAfter(DateTime date) => Times!.FirstOnOrAfter(date);

@@ -42,7 +42,7 @@ internal sealed record ZonedCron(string Expression, TimeZoneInfo Zone)
             {
                 from = FindChange(from, horizon);
                 if (IsDueAtChange(from, offset))
-                    return ToLocal(from);
+                    return ToLocalAtChange(from, offset);
             }
             else if (horizon < candidate)
             {
@@ -152,6 +152,14 @@ internal sealed record ZonedCron(string Expression, TimeZoneInfo Zone)
         var setBack = previousOffset - Zone.GetUtcOffset(time);
         var isRepeated = setBack > TimeSpan.Zero && Zone.GetUtcOffset(time - setBack) == previousOffset;
         return !isRepeated;
+    }
+
+    /// <summary>A fixed time that is skipped before midnight keeps the earlier offset, and so its date.</summary>
+    private DateTimeOffset ToLocalAtChange(DateTime change, TimeSpan previousOffset)
+    {
+        var local = ToLocal(change);
+        var isOfEarlierDate = !_isInterval && FindMatch(change + previousOffset)?.Date < local.Date;
+        return isOfEarlierDate && previousOffset < local.Offset ? local.ToOffset(previousOffset) : local;
     }
 
     private DateTimeOffset ToLocal(DateTime time) => new DateTimeOffset(time).ToOffset(Zone.GetUtcOffset(time));

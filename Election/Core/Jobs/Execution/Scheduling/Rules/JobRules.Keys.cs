@@ -41,7 +41,7 @@ internal static partial class JobRules
             plan = ListPassed(plan, first, end, plan.Control.HasAnyPause);
         }
 
-        // In a pause, these would stay due until the time of the absence is forgotten.
+        // The planner keeps the time of the absence until the position has passed it, even in a pause.
         return OweThrough(plan, listedAt.AddTicks(-1), now);
     }
 

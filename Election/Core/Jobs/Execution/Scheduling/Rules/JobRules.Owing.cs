@@ -6,7 +6,7 @@ internal static partial class JobRules
     /// <summary>Leaves room for the failures of a first attempt, the latest run and a part of a range.</summary>
     private const int FullRanges = OccurrenceSet.MaxRanges - 3;
 
-    /// <summary>An occurrence that has failed this often may fail for good, so no first attempt waits for it.</summary>
+    /// <summary>An occurrence that has failed this often may fail permanently, so nothing waits for it.</summary>
     private const int AwaitedAttempts = 5;
 
     /// <summary>Lists the oldest owed ranges if there are more than can be stored.</summary>
