@@ -1,4 +1,3 @@
-using System.Reflection;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Timing;
@@ -23,11 +22,6 @@ internal sealed class TestTime(
 
     /// <summary>The lead of a call of the key sources, and the first step for work that waits.</summary>
     private static readonly TimeSpan SmallStep = TimeSpan.FromSeconds(1);
-
-    /// <summary>This package does not reference the clock's. The trimmer follows these constant names.</summary>
-    private static readonly MethodInfo? AdvanceMethod = Type.GetType(
-        "Microsoft.Extensions.Time.Testing.FakeTimeProvider, Microsoft.Extensions.TimeProvider.Testing",
-        throwOnError: false)?.GetMethod("Advance");
 
     /// <summary>The jobs and callbacks that have made no progress while the clock did not move.</summary>
     private readonly HashSet<object> _waitsForClock = [];
@@ -97,10 +91,14 @@ internal sealed class TestTime(
 
     private static TimeSpan Max(TimeSpan first, TimeSpan second) => first > second ? first : second;
 
+    /// <summary>This package does not reference the clock's. The trimmer follows these constant names.</summary>
     private static Action<TimeSpan> FindAdvance(TimeProvider? clock)
     {
-        if (AdvanceMethod?.DeclaringType!.IsInstanceOfType(clock) == true)
-            return AdvanceMethod.CreateDelegate<Action<TimeSpan>>(clock);
+        var type = Type.GetType(
+            "Microsoft.Extensions.Time.Testing.FakeTimeProvider, Microsoft.Extensions.TimeProvider.Testing",
+            throwOnError: false);
+        if (type is not null && type.IsInstanceOfType(clock) && type.GetMethod("Advance") is { } method)
+            return method.CreateDelegate<Action<TimeSpan>>(clock);
 
         throw new InvalidOperationException(
             $"{nameof(TestElection.AdvanceAsync)} cannot move {clock?.GetType().Name ?? "real time"}. Pass a " +

@@ -36,7 +36,7 @@ public sealed partial class ReflectionConventionTests
     [GeneratedRegex(@"\.Get(Runtime|Declared)?(Field|Property|Properties|Method|Constructor|Event|Member)s?\(")]
     private static partial Regex Lookup();
 
-    /// <summary>Public members of an optional driver, which Inspector.cs.txt checks.</summary>
-    [GeneratedRegex(@"GetMethod\(""(ClearPool|OpenAsync)""")]
+    /// <summary>Public members of an optional driver, which Inspector.cs.txt checks, or of the fake clock.</summary>
+    [GeneratedRegex(@"GetMethod\(""(ClearPool|OpenAsync|Advance)""")]
     private static partial Regex PublicLookup();
 }
