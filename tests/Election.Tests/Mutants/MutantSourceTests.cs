@@ -1,3 +1,5 @@
+using AspireElection.Tests.Jobs.Audit;
+
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Checks without compiling that the source text which each mutant replaces still exists.</summary>
@@ -13,8 +15,12 @@ public sealed class MutantSourceTests
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
                 .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
                 .. MigrationMutants.All, .. CoreMutants.Tested.Select(m => m.Mutant),
-                .. HostMutants.All.Select(m => m.Mutant),
+                .. HostMutants.All.Select(m => m.Mutant), .. AuditMutants.All.Select(m => m.Mutant),
             ]));
+
+    [Fact]
+    public void Every_rule_of_the_auditor_has_a_mutant() =>
+        Assert.Empty(Enum.GetValues<AuditRule>().Except(AuditMutants.All.Select(m => m.Rule)));
 
     [Fact]
     public void Every_quick_test_that_a_mutant_names_exists()

@@ -1,5 +1,6 @@
 using AspireElection.Tests.Histories;
 using AspireElection.Tests.Hosting.Histories;
+using AspireElection.Tests.Jobs.Histories.Accounts;
 using AspireElection.Tests.Migrations.Histories;
 using Xunit.Sdk;
 
@@ -44,13 +45,21 @@ internal static class MutationEntryPoint
         ListFailures(count, seed => HostHistory.Run(seed))
             .FirstOrDefault(failure => failure.StartsWith(promise, StringComparison.Ordinal));
 
+    /// <summary>Returns the first failure of an audit as <c>rule|seed|message</c>.</summary>
+    /// <param name="first">The first seed.</param>
+    /// <param name="count">The maximum number of histories.</param>
+    /// <param name="rule">The rule of the auditor that must be the first to fail, or empty for any.</param>
+    public static string? FirstAuditFailure(ulong first, ulong count, string rule) =>
+        ListFailures(count, AccountHistory.Run, first)
+            .FirstOrDefault(failure => failure.StartsWith(rule, StringComparison.Ordinal));
+
     /// <summary>Runs one simulated history and returns its full failure report, or null if it passed.</summary>
     public static string? DescribeFailure(ulong seed, string storeKind, string mutant) =>
         Exploration.Run(seed, Enum.Parse<StoreKind>(storeKind), Enum.Parse<WorldMutant>(mutant))?.Text();
 
-    private static IEnumerable<string> ListFailures(ulong count, Action<ulong> run)
+    private static IEnumerable<string> ListFailures(ulong count, Action<ulong> run, ulong first = 0)
     {
-        for (var seed = 0ul; seed < count; seed++)
+        for (var seed = first; seed < first + count; seed++)
         {
             if (TryRun(run, seed) is { } failure)
                 yield return failure;

@@ -3,7 +3,7 @@ namespace AspireElection.Tests.Jobs.Audit;
 /// <summary>The rules of the <see cref="Auditor"/>. Each has a mutant that violates it.</summary>
 internal enum AuditRule
 {
-    /// <summary>Each occurrence or date within a key's times has succeeded, is owed or listed, or was given up.</summary>
+    /// <summary>Each occurrence or date in a key's times has succeeded, is owed or listed, or was given up.</summary>
     EveryOccurrenceIsAccounted,
 
     /// <summary>A local date of a daily schedule has one <c>Occurrence</c>, in all attempts and listed runs.</summary>

@@ -5,10 +5,10 @@ namespace AspireElection.Tests.Jobs.Audit;
 /// <summary>Applies each <see cref="AuditRule"/> to one key.</summary>
 internal sealed class KeyAudit
 {
+    private const int HistoryLength = 20;
+
     /// <summary>A result may be lost if a disruption begins within this time after the function has returned.</summary>
     private static readonly TimeSpan RecordingTime = TimeSpan.FromSeconds(2);
-
-    private const int HistoryLength = 20;
 
     private readonly AuditTrail _trail;
     private readonly string _key;
@@ -35,16 +35,18 @@ internal sealed class KeyAudit
     public List<Violation> Check(DateTimeOffset caughtUpThrough)
     {
         var attempts = _attempts.ToLookup(attempt => _calendar.Find(attempt.Occurrence));
-        var unfinished = _unfinished.Where(run => run.SpanStart is null).ToLookup(run => _calendar.Find(run.ScheduledTime));
+        var unfinished = _unfinished.Where(run => run.SpanStart is null)
+            .ToLookup(run => _calendar.Find(run.ScheduledTime));
         // An extra run repeats the last time of the current schedule, even one from before its deployment.
         foreach (var attempt in attempts[null].Where(attempt => !attempt.IsExtra))
-            Report(AuditRule.OccurrencesAreScheduled, attempt.Occurrence, "has run, but no schedule had that time");
+            Report(AuditRule.OccurrencesAreScheduled, attempt.Occurrence, "has run, but was never scheduled");
         foreach (var run in unfinished[null])
-            Report(AuditRule.OccurrencesAreScheduled, run.ScheduledTime, "is unfinished, but no schedule had that time");
+            Report(AuditRule.OccurrencesAreScheduled, run.ScheduledTime, "is unfinished, but was never scheduled");
 
         foreach (var slot in _calendar.Slots)
         {
-            var account = new Account(slot, [.. attempts[slot].Where(attempt => !attempt.IsExtra)], [.. unfinished[slot]]);
+            var own = attempts[slot].Where(attempt => !attempt.IsExtra);
+            var account = new Account(slot, [.. own], [.. unfinished[slot]]);
             CheckOneRun(slot, [.. attempts[slot]], account.Unfinished);
             CheckAccounted(account, caughtUpThrough);
             CheckFinished(account);
@@ -57,6 +59,8 @@ internal sealed class KeyAudit
         _attempts.ForEach(CheckSkip);
         return _violations;
     }
+
+    private static string At(Attempt attempt) => $"at {AuditTrail.Format(attempt.Start)}";
 
     private void CheckOneRun(Slot slot, List<Attempt> attempts, List<UnfinishedOccurrence> unfinished)
     {
@@ -76,7 +80,7 @@ internal sealed class KeyAudit
         var isInSpan = _unfinished.Exists(run => run.SpanStart <= slot.Last && run.ScheduledTime >= slot.First);
         if (!isRunning && !isInSpan && account.Unfinished.Count == 0)
         {
-            Report(AuditRule.EveryOccurrenceIsAccounted, slot.First, $"has neither succeeded nor is unfinished: {slot}");
+            Report(AuditRule.EveryOccurrenceIsAccounted, slot.First, $"is neither done nor unfinished: {slot}");
             return;
         }
 
@@ -109,8 +113,12 @@ internal sealed class KeyAudit
     private void CheckExistence(Account account)
     {
         var slot = account.Slot;
-        foreach (var attempt in account.Attempts.Where(run => !_inputs.MayInclude(run.Occurrence, run.Start, run.Start)))
-            Report(AuditRule.KeyTimesAreRespected, attempt.Occurrence, $"has run outside the times {At(attempt)}");
+        foreach (var attempt in account.Attempts)
+        {
+            if (!_inputs.MayInclude(attempt.Occurrence, attempt.Start, attempt.Start))
+                Report(AuditRule.KeyTimesAreRespected, attempt.Occurrence, $"has run outside the times {At(attempt)}");
+        }
+
         foreach (var time in account.Unfinished.Select(run => run.ScheduledTime))
         {
             if (!_inputs.MayInclude(time, time, Period.Never))
@@ -132,7 +140,8 @@ internal sealed class KeyAudit
         if (!slot.IsDate && _inputs.Schedules.At(start).All(schedule => schedule.IsAtMostDaily))
             Report(AuditRule.DenserOccurrencesWait, attempt.Occurrence, $"has run in a daily job {At(attempt)}");
 
-        var isJobPaused = _trail.Pauses.Exists(pause => _inputs.SettledForJob(pause.From) < start && start < pause.Until);
+        var isJobPaused =
+            _trail.Pauses.Exists(pause => _inputs.SettledForJob(pause.From) < start && start < pause.Until);
         if (isJobPaused || _inputs.IsHeld.At(start).All(isHeld => isHeld))
             Report(AuditRule.PausedWorkWaits, attempt.Occurrence, $"has run in a pause {At(attempt)}");
     }
@@ -142,9 +151,13 @@ internal sealed class KeyAudit
         var late = _calendar.Slots.Where(slot => unfinished.Contains(slot) && _expected.MustBeAccounted(slot));
         foreach (var slots in late.GroupBy(_expected.FindLateGain))
         {
-            // The manual promises no report for the absence of a removed key. A crash can lose or repeat a call.
-            if (slots.Key is not { } gain || _inputs.Times.Skip(1).Any(times => times.Value is null) ||
-                !_inputs.WasApplied(gain, gain.From) || !_trail.IsUndisturbed(gain.From, _inputs.SettledForKey(gain.From)))
+            // The manual promises no report for the absence of a removed key.
+            if (slots.Key is not { } gain || _inputs.Times.Skip(1).Any(times => times.Value is null))
+                continue;
+
+            // A crash can lose or repeat a call.
+            var isUndisturbed = _trail.IsUndisturbed(gain.From, _inputs.SettledForKey(gain.From));
+            if (!isUndisturbed || !_inputs.WasApplied(gain, gain.From))
                 continue;
 
             var reports = _trail.Reports
@@ -162,18 +175,17 @@ internal sealed class KeyAudit
         if (attempt is not { Outcome: AttemptOutcome.Skipped, IsExtra: false } || _lastRuns is null)
             return;
 
-        var isRetained = _lastRuns.Count < HistoryLength || _lastRuns.All(run => run.Started < attempt.Start) ||
-            _lastRuns[0].Started < attempt.Start && _attempts.Count(run => run.Start > attempt.Start) < HistoryLength / 2;
+        // The entry of missed runs has the time of their occurrence, so it says nothing about the history's age.
+        var isRetained = _lastRuns.Count < HistoryLength ||
+            _lastRuns.Any(run => run.Outcome is "done" or "failed" && run.Started < attempt.Start.AddSeconds(-1));
         var owes = _inputs.Builds.During(attempt.Occurrence, attempt.End).All(build => build.Owes);
         if (!isRetained || !owes || !WasRecorded(attempt) || attempt.End + RecordingTime > _trail.Now)
             return;
 
         var entries = _lastRuns.Where(run => run.ScheduledTime?.EqualsExact(attempt.Occurrence) == true);
         if (!entries.Any(run => run is { Outcome: "given-up", Error: { } error } && error.Contains(Attempt.SkipReason)))
-            Report(AuditRule.SkippedRunsAreRecorded, attempt.Occurrence, "was skipped, but is not given up in LastRuns");
+            Report(AuditRule.SkippedRunsAreRecorded, attempt.Occurrence, "was skipped, but is not in LastRuns");
     }
-
-    private static string At(Attempt attempt) => $"at {AuditTrail.Format(attempt.Start)}";
 
     private bool WasRecorded(Attempt attempt) => _trail.IsUndisturbed(attempt.End, attempt.End + RecordingTime);
 

@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Jobs.Audit;
 /// </summary>
 internal sealed class KeyInputs
 {
-    /// <summary>A call's result can be lost with its node, so only the next call proves that one was recorded.</summary>
+    /// <summary>A result can be lost with its node, so only the next call proves that one was recorded.</summary>
     private const int CallsUntilRecorded = 2;
 
     private readonly AuditTrail _trail;

@@ -46,7 +46,7 @@ internal static class OccurrenceHistory
         for (var leases = 0; leases == 0 || (problem is not null && leases < MaxLeasesToCatchUp); leases += 2)
         {
             cluster.Run(2);
-            problem = jobs.Trails.Select(trail => Audit(cluster, trail, end)).FirstOrDefault(found => found is not null);
+            problem = jobs.Trails.Select(trail => Audit(cluster, trail, end)).FirstOrDefault(text => text is not null);
         }
 
         cluster.Require(problem is null, Checkers.EveryOccurrenceIsAccounted, problem ?? "");
