@@ -17,7 +17,7 @@ internal sealed class Expectations(AuditTrail trail, KeyInputs inputs)
         // Without the option, a frequent job lists nothing in a pause, and no job accounts for late times or edits.
         var schedules = inputs.Schedules.During(slot.First, slot.Last).ToList();
         return schedules is [{ IsAtMostHourly: true }] && slot.Times.Count == 1 && WasNeverDenied(slot) &&
-            inputs.WasApplied(inputs.Times[^1], slot.Last);
+            inputs.WasApplied(inputs.Times[^1], slot.Last) && !MayWaitForResume(slot);
     }
 
     /// <summary>Whether the slot must succeed without an operator, if its failures end.</summary>
@@ -68,6 +68,11 @@ internal sealed class Expectations(AuditTrail trail, KeyInputs inputs)
     /// <summary>Whether every call since the slot has returned times that include it.</summary>
     private bool WasNeverDenied(Slot slot) =>
         inputs.Times.Where(times => times.Until >= slot.First).All(times => Includes(times, slot));
+
+    /// <summary>Without the option, what was due but had not started when a pause began waits unlisted.</summary>
+    private bool MayWaitForResume(Slot slot) => inputs.IsHeld.Where(held => held.Value).Concat(trail.Pauses)
+        .Where(pause => pause.From >= slot.First && pause.From <= inputs.SettledForKey(slot.Last))
+        .Any(pause => inputs.SettledForKey(pause.Until) > trail.Now);
 
     /// <summary>A key without <c>Begins</c> does not catch up the time before it was returned.</summary>
     private bool MayPrecedeItsKey(Slot slot) => inputs.Times.Zip(inputs.Times.Skip(1)).Any(change =>

@@ -45,7 +45,7 @@ internal sealed class KeyCalendar
 
     /// <summary>
     /// Whether an occurrence from before its schedule's deployment may be due. An edit moves a date whose old time was
-    /// not yet handled, and a denser job that resumes after downtime may begin with its latest occurrence.
+    /// not yet handled. A denser schedule, or any after downtime, may begin with its latest occurrence.
     /// </summary>
     private bool IsMovedIntoPast(Occurrence due, List<Occurrence> same)
     {
@@ -53,10 +53,12 @@ internal sealed class KeyCalendar
         if (due.Time >= edit)
             return false;
 
-        var isLatest = _inputs.SettledForKey(due.Time) > edit &&
-            !due.Schedule.Value.ListOccurrences(due.Time.AddSeconds(1), edit).Any();
-        return isLatest || (due.IsDaily && same.Exists(old =>
-            old.Schedule != due.Schedule && old.Schedule.Contains(edit) && _inputs.SettledForKey(old.Time) > edit));
+        var isLatest = !due.Schedule.Value.ListOccurrences(due.Time.AddSeconds(1), edit).Any();
+        if (!due.IsDaily)
+            return isLatest;
+
+        return (isLatest && _inputs.SettledForKey(due.Time) > edit) || same.Exists(old =>
+            old.Schedule != due.Schedule && old.Schedule.Contains(edit) && _inputs.SettledForKey(old.Time) > edit);
     }
 
     private void Add(List<Occurrence> same)
@@ -73,8 +75,9 @@ internal sealed class KeyCalendar
             .All(schedule => same.Exists(due => due.Schedule == schedule));
         List<DateTimeOffset> times = [.. possible.Select(due => due.Time).DistinctBy(time => (time, time.Offset))];
         Slots.Add(new(same[0].IsDaily, times, first, last, isCertain));
+        // If daylight saving time moves a denser occurrence to a later daily schedule's time, it stays the denser one.
         foreach (var time in times)
-            _byOccurrence[(time, time.Offset)] = Slots[^1];
+            _byOccurrence.TryAdd((time, time.Offset), Slots[^1]);
     }
 
     /// <summary>
