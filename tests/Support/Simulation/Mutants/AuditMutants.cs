@@ -55,13 +55,8 @@ internal static class AuditMutants
             new Edit(Passing, "if (change.At < start || disabledAt >= end)", "if (change.At > disabledAt)"),
             new Edit(Owing, "if (!plan.Owes || enabledAt is not", "if (plan.Owes || enabledAt is not"))),
         new(AuditRule.EveryOccurrenceIsAccounted, 0, new(
-            "narrower times drop what was owed", "a corrected end hides an unbilled night",
-            new Edit(KeyTimes, "if (LosesDueOccurrence(plan, listing))", "if (listing.Begins > listing.Ends)"),
-            new Edit(
-                KeyTimes,
-                "return ListWithNotice(plan, lost, ListingCause.OutsideKeyTimes);",
-                "return plan with { Backlog = plan.Backlog with " +
-                "{ Owed = plan.Backlog.Owed.Between(inside.From, inside.Until.AddTicks(-1)) } };"))),
+            "narrower times drop what a pause owes", "a corrected end hides an unbilled night",
+            new Edit(KeyTimes, "if (LosesDueOccurrence(plan, listing))", "if (listing.Begins > listing.Ends)"))),
         new(AuditRule.KeyTimesAreRespected, 0, new(
             "narrower times keep what was owed", "a tenant is billed after its end",
             new Edit(KeyTimes, "return ListWithNotice(plan, lost, ListingCause.OutsideKeyTimes);", "return plan;"))),
