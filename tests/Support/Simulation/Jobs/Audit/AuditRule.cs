@@ -30,7 +30,7 @@ internal enum AuditRule
     /// <summary><c>OnJobFailed</c> reports the occurrences that a key gains late, once.</summary>
     LateOccurrencesAreReported,
 
-    /// <summary>The occurrences of a denser schedule do not run by themselves once the job is daily.</summary>
+    /// <summary>The owed occurrences of a denser schedule do not run by themselves once the job is daily.</summary>
     DenserOccurrencesWait,
 
     /// <summary>A skipped run of a job that owes is in its history as given up, with the reason.</summary>

@@ -137,7 +137,9 @@ internal sealed class KeyAudit
         var start = attempt.Start;
         if (_expected.FindLateGain(slot) is not null)
             Report(AuditRule.LateOccurrencesWait, attempt.Occurrence, $"was gained late, but has run {At(attempt)}");
-        if (!slot.IsDate && _inputs.Schedules.At(start).All(schedule => schedule.IsAtMostDaily))
+
+        var isDaily = _inputs.Schedules.At(start).All(schedule => schedule.IsAtMostDaily);
+        if (isDaily && !slot.IsDate && _inputs.Builds.During(slot.First, start).All(build => build.Owes))
             Report(AuditRule.DenserOccurrencesWait, attempt.Occurrence, $"has run in a daily job {At(attempt)}");
 
         var isJobPaused =
