@@ -82,7 +82,9 @@ public sealed class CronZoneTests
         }
     }
 
-    /// <summary>A time is due when the clock first reaches or passes it. An interval is also due in a repeat.</summary>
+    /// <summary>
+    /// A time is due when the clock first reaches or passes it, with its date. An interval is also due in a repeat.
+    /// </summary>
     private static IEnumerable<DateTimeOffset> ListDue(Sample sample, TimeZoneInfo zone, DateTimeOffset first)
     {
         var reached = TimeZoneInfo.ConvertTime(first - Step, zone).DateTime;
@@ -90,14 +92,17 @@ public sealed class CronZoneTests
         {
             var local = TimeZoneInfo.ConvertTime(time, zone);
             var isDue = sample.IsInterval && sample.Matches(local.DateTime);
+            var offset = local.Offset;
             while (reached < local.DateTime)
             {
                 reached += Step;
                 isDue |= sample.Matches(reached);
+                if (!sample.IsInterval && reached.Date < local.Date && sample.Matches(reached))
+                    offset = zone.GetUtcOffset(time - Step);
             }
 
             if (isDue)
-                yield return local;
+                yield return local.ToOffset(offset);
         }
     }
 

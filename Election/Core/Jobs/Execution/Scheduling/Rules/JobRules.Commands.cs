@@ -40,7 +40,9 @@ internal static partial class JobRules
     {
         // A cron job does not wait for the resume, because what it has missed can be retried during a pause.
         var isRecordedEarly = control.IsSuspended && plan.Schedule.IsCron;
-        var isResumed = control.ResumedAt != plan.Control.ResumedAt;
+        // A resume that is older than the job's enabling has no time of its own.
+        var hasEnded = plan.Control.IsSuspended && !control.IsSuspended;
+        var isResumed = hasEnded || control.ResumedAt != plan.Control.ResumedAt;
         plan = plan with { Control = control };
         return isResumed || isRecordedEarly ? ApplyLastSuspension(plan, now) : plan;
     }
