@@ -46,7 +46,7 @@ internal sealed record OtherKind(DateTimeOffset ServedBefore, bool HasSameSchedu
         (JobSchedule.ParseCron(state.Schedule)?.Expression == schedule.Expression &&
             schedule.IsAtMostDaily(DateTimeOffset.UnixEpoch));
 
-    /// <summary>An occurrence of a daily schedule in another zone stands for the one with the same date.</summary>
+    /// <summary>An occurrence of a daily schedule in another zone corresponds to the one with the same date.</summary>
     private static DateTimeOffset? Translate(DateTimeOffset? occurrence, JobSchedule schedule) =>
         occurrence is { } time && !schedule.Unbounded.HasOccurrenceAt(time) && schedule.IsAtMostDaily(time)
             ? schedule.FirstOnOrAfter(time.Date)

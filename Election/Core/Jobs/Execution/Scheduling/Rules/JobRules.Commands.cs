@@ -40,7 +40,7 @@ internal static partial class JobRules
     {
         // A cron job does not wait for the resume, because what it has missed can be retried during a pause.
         var isRecordedEarly = control.IsSuspended && plan.Schedule.IsCron;
-        // A resume that is older than the job's enabling has no time of its own.
+        // A resume that is older than the job's enabling does not change the time of the last resume.
         var hasEnded = plan.Control.IsSuspended && !control.IsSuspended;
         var isResumed = hasEnded || control.ResumedAt != plan.Control.ResumedAt;
         plan = plan with { Control = control };

@@ -1,10 +1,10 @@
 namespace AspireElection.Jobs;
 
 // A date of a job that is due at most daily has one run, whatever becomes of its time and its zone. The date of an
-// occurrence is that of its own offset.
+// occurrence is its local date in the zone in which it was due.
 internal static partial class JobRules
 {
-    /// <summary>Notes the date of a run that starts. An extra run stands for the last occurrence.</summary>
+    /// <summary>Notes the date of a run that starts. An extra run repeats the last occurrence.</summary>
     private static JobPlan NoteStartedDate(JobPlan plan, JobRun run)
     {
         if (!plan.Schedule.IsCron || !plan.Schedule.IsAtMostDaily(run.Time))
@@ -141,7 +141,7 @@ internal static partial class JobRules
         return plan.Owes ? !(wasSuspended && suspension!.WasDisabled) : !wasSuspended && !HasDueOccurrence(plan, now);
     }
 
-    /// <summary>Notes a success. That of an extra run also finishes the occurrence for which it stands in.</summary>
+    /// <summary>Notes a success. That of an extra run also finishes the occurrence that it repeats.</summary>
     private static JobPlan FinishDate(JobPlan plan, JobRun run)
     {
         var done = run.Cause == RunCause.Request ? FindLastDue(plan, run.Time) : run.Time;

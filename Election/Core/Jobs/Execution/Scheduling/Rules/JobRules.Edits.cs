@@ -90,7 +90,7 @@ internal static partial class JobRules
         return moved?.Date == time.Date ? moved : null;
     }
 
-    /// <summary>Returns a past occurrence of the edited schedule that stands for the planned one, or null.</summary>
+    /// <summary>Returns a past occurrence of the edited schedule that replaces the planned one, or null.</summary>
     private static DateTimeOffset? FindNearestPassed(
         JobPlan plan, JobSchedule edited, DateTimeOffset? planned, Moment now)
     {
