@@ -28,7 +28,7 @@ internal static class AuditMutants
                 "return plan.LastDone >= served && occurrence.Date <= served.Date &&"))),
         new(AuditRule.EveryOccurrenceIsAccounted, 33, new(
             "an edit continues with the next time", "a date whose new time has passed is never billed",
-            new Edit(Edits, "counterpart < next && !plan.Control.IsDisabled ? counterpart : next", "next"))),
+            new Edit(Edits, "counterpart < next && wasEnabled ? counterpart : next", "next"))),
         new(AuditRule.DenserOccurrencesWait, 8, new(
             "a daily job runs what it owed before", "each owed hour bills its date again",
             new Edit(Edits, "plan = ListDenserOccurrences(plan, now);", "{ }"))),
