@@ -30,6 +30,8 @@ internal sealed class ElectionPage : IAsyncDisposable
         {
             // Leaving a page aborts its event stream, which the browser reports as a failed request.
             if (request is { ResourceType: "eventsource", Failure: "net::ERR_ABORTED" }) return;
+            // A navigation also cancels a refresh of the page's content that is in progress.
+            if (request is { ResourceType: "fetch", Method: "GET", Failure: "net::ERR_ABORTED" }) return;
             // Chromium (not its headless shell) requests the icon after the load event, and a reload cancels that
             // request. A missing icon is still reported, as an error response.
             if (request.Failure == "net::ERR_ABORTED" && request.Url.EndsWith(".svg", StringComparison.Ordinal)) return;
