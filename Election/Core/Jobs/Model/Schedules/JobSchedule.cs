@@ -246,6 +246,9 @@ public sealed record JobSchedule
             : null;
     }
 
+    /// <summary>Returns a cron schedule with the expression and the zone of another, if that is one too.</summary>
+    internal JobSchedule WithTimesOf(JobSchedule? other) => this with { Times = other?.Times ?? Times };
+
     /// <summary>Whether a result of <see cref="ToString"/>, as stored in a job's state, is a cron schedule.</summary>
     internal static bool IsCronText(string? text) =>
         text is not (null or "" or "once" or "manual" or JobState.ServiceSchedule) &&

@@ -178,8 +178,9 @@ internal sealed class KeyAudit
             return;
 
         // The entry of missed runs has the time of their occurrence, so it says nothing about the history's age.
-        var isRetained = _lastRuns.Count < HistoryLength ||
-            _lastRuns.Any(run => run.Outcome is "done" or "failed" && run.Started < attempt.Start.AddSeconds(-1));
+        // Neither does the first entry, which can be the last scheduled run, however many owed ones have followed.
+        var isRetained = _lastRuns.Count < HistoryLength || _lastRuns.Skip(1)
+            .Any(run => run.Outcome is "done" or "failed" && run.Started < attempt.Start.AddSeconds(-1));
         var owes = _inputs.Builds.During(attempt.Occurrence, attempt.End).All(build => build.Owes);
         if (!isRetained || !owes || !WasRecorded(attempt) || attempt.End + RecordingTime > _trail.Now)
             return;

@@ -52,6 +52,9 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>What has passed outside the times of the partition's key. Null without a key source.</summary>
     public KeyCoverage? Coverage { get; init; }
 
+    /// <summary>Until when the key was absent, if it has come back with this term.</summary>
+    public DateTimeOffset? AbsentUntil { get; init; }
+
     /// <inheritdoc cref="Commands.Disabling"/>
     public PauseCommand? Disabling { get; init; }
 

@@ -43,8 +43,21 @@ internal static partial class JobRules
         // A resume that is older than the job's enabling does not change the time of the last resume.
         var hasEnded = plan.Control.IsSuspended && !control.IsSuspended;
         var isResumed = hasEnded || control.ResumedAt != plan.Control.ResumedAt;
-        plan = plan with { Control = control };
+        plan = EndDisablingInPause(plan with { Control = control }, now);
         return isResumed || isRecordedEarly ? ApplyLastSuspension(plan, now) : plan;
+    }
+
+    /// <summary>A pause that outlasts a disabling lists its occurrences again, as if it had begun afterwards.</summary>
+    private static JobPlan EndDisablingInPause(JobPlan plan, Moment now)
+    {
+        if (plan.Control is not { HasAnyPause: true, IsDisabled: false, WasDisabled: true, EnabledAt: { } enabledAt })
+            return plan;
+
+        if (!plan.Schedule.IsCron || plan.Owes || enabledAt > now.Wall)
+            return plan;
+
+        plan = Suspend(plan, plan.Control.GetLastSuspension(now.Wall)! with { Until = enabledAt }, now);
+        return plan with { Control = plan.Control with { WasDisabled = false, SuspendedAt = enabledAt } };
     }
 
     private static JobPlan ApplyLastSuspension(JobPlan plan, Moment now)

@@ -48,7 +48,9 @@ internal static partial class JobRules
             return plan with { Backlog = plan.Backlog.Remove(position) };
 
         plan = MoveSchedule(ForgetClosedRun(CloseWaitingRun(plan)), edited.NextAfter(now.Wall), now);
-        return PassOver(plan, position, now.Wall.AddTicks(1), plan.Control.HasAnyPause);
+        var presentFrom = plan.AbsentUntil > position ? plan.AbsentUntil.Value : position;
+        plan = ListPassed(plan, position, presentFrom, plan.Control.HasAnyPause);
+        return PassOver(plan, presentFrom, now.Wall.AddTicks(1), plan.Control.HasAnyPause);
     }
 
     /// <summary>

@@ -3,12 +3,32 @@ namespace AspireElection.Jobs;
 // How a key source adds and removes a partition, and gives it a time zone.
 internal static partial class JobRules
 {
-    /// <summary>Returns a job's schedule in the zone of a partition's key. An unknown zone changes nothing.</summary>
+    /// <summary>Returns a job's schedule in the zone of a partition's key. An unknown zone defers all edits.</summary>
     /// <param name="schedule">The job's schedule.</param>
     /// <param name="commands">The commands with the key's listing.</param>
     /// <param name="current">The schedule that the partition has had so far, or null.</param>
     public static JobSchedule InKeyZone(JobSchedule schedule, Commands commands, JobSchedule? current) =>
-        schedule.InZone(commands.Listing?.TimeZone) ?? schedule.InZone(current?.Zone?.Id) ?? schedule;
+        schedule.InZone(commands.Listing?.TimeZone) ?? schedule.WithTimesOf(current);
+
+    /// <summary>Prepares the plan of a key that comes back, which has missed the changes of its absence.</summary>
+    private static JobPlan OnKeyReturned(JobPlan plan, KeyListing? listing)
+    {
+        if (listing is not { RemovedAt: null, ListedSince: { } returnedAt })
+            return plan;
+
+        if (!plan.IsRemoved && !(plan.Scheduled?.Wall < returnedAt))
+            return plan;
+
+        return plan with
+        {
+            AbsentUntil = FindEndOfAbsence(listing, returnedAt),
+            Backlog = plan.Backlog with { OwedSince = plan.Backlog.OwedSince ?? listing.OwedSince },
+        };
+    }
+
+    /// <summary>A key with a beginning has existed since the source's last call without it.</summary>
+    private static DateTimeOffset FindEndOfAbsence(KeyListing listing, DateTimeOffset returnedAt) =>
+        listing.Begins is not null && listing.AbsentAt < returnedAt ? listing.AbsentAt.Value : returnedAt;
 
     /// <summary>An extra run repeats the key's latest occurrence, so there must be one.</summary>
     private static bool HasHadOccurrence(JobPlan plan, Moment now)
@@ -21,17 +41,14 @@ internal static partial class JobRules
             : plan.Schedule.NextAfter(begins.AddTicks(-1)) <= now.Wall;
     }
 
-    /// <summary>
-    /// Lists what has come due while the key may not have existed. A key with a beginning has existed since the last
-    /// call without it. A periodic job runs as for a new key.
-    /// </summary>
+    /// <summary>Lists what has come due while the key may not have existed. A periodic job starts over.</summary>
     private static JobPlan PassOverUnlisted(JobPlan plan, KeyListing? listing, Moment now)
     {
         if (listing?.ListedSince is not { } listedSince || listedSince - now.Wall > Moment.MaxClockSkew)
             return plan;
 
         var listedAt = listedSince < now.Wall ? listedSince : now.Wall;
-        var end = listing.Begins is not null && listing.AbsentAt < listedAt ? listing.AbsentAt.Value : listedAt;
+        var end = FindEndOfAbsence(listing, listedAt);
         if (!plan.Schedule.IsRunOnce && plan.Scheduled?.Wall is { } first && first < end)
         {
             plan = ForgetClosedRun(CloseWaitingRun(plan));

@@ -49,7 +49,7 @@ internal static partial class JobRules
         if (schedule.IsCron && isKeyKnown && plan.FirstListedAt is null)
             plan = plan with { FirstListedAt = commands.Listing!.ListedSince ?? DateTimeOffset.UnixEpoch };
 
-        plan = OnKindChanged(plan, commands.OtherKind, now);
+        plan = OnKindChanged(OnKeyReturned(plan, commands.Listing), commands.OtherKind, now);
         plan = PassOverUnlisted(ApplyKeyTimes(plan, commands.Listing, now), commands.Listing, now);
         if (commands.Listing?.RemovedAt is { } removedAt)
             return UpdateRemoved(plan, commands, removedAt, now);
