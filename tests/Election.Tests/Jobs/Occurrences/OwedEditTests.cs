@@ -43,6 +43,24 @@ public sealed class OwedEditTests
         });
 
     [Fact]
+    public void A_date_whose_new_time_has_passed_is_billed_if_the_edit_is_deployed_disabled() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Tenants(cluster) { RunsEveryOccurrence = true };
+            job.Expression = DailyAt(job[2]);
+            await job.StartAsync();
+            await job.UntilAsync(0.5);
+
+            job.Expression = DailyAt(job[0]);
+            await cluster.StopAsync(cluster.Replicas[0]);
+            await job.StartAsync($"Jobs:{Name}:Enabled=false");
+            await job.UntilAsync(0.6);
+            await job.OutageUntilAsync(0.7);
+
+            Assert.Equal([0], job.BillsOf());
+        });
+
+    [Fact]
     public void A_job_that_becomes_daily_lists_and_reports_what_it_owed() => Deployment.Run(async cluster =>
     {
         var job = new Tenants(cluster) { RunsEveryOccurrence = true };

@@ -39,7 +39,7 @@ internal static partial class JobRules
         var wasEnabled = !plan.Control.IsDisabled || counterpart <= plan.Control.DisabledAt;
         var first = counterpart < next && wasEnabled ? counterpart : next;
         plan = plan with { Schedule = edited, Edit = DescribeEdit(plan, now), Continuation = null };
-        plan = SeparateFromLastDue(MoveToUnservedDate(plan, first, now), now);
+        plan = AvoidServedInstant(MoveToUnservedDate(plan, first, now), now);
         if (plan.Scheduled?.Wall is not { } position || position > now.Wall)
             return plan;
 
@@ -57,7 +57,7 @@ internal static partial class JobRules
     /// After a move by a whole day, the next date has the instant of the last one, and instants identify runs and their
     /// commits. That date's run is therefore a second later.
     /// </summary>
-    private static JobPlan SeparateFromLastDue(JobPlan plan, Moment now)
+    private static JobPlan AvoidServedInstant(JobPlan plan, Moment now)
     {
         if (plan.Scheduled?.Wall is not { } position || position != plan.LastServed)
             return plan;
