@@ -36,6 +36,8 @@ internal sealed class ClientConnection : IAsyncDisposable
 
     public DbConnection Connection { get; }
 
+    private object? ContextInstance { get; init; }
+
     public static bool IsContext(Type type) => Database?.DeclaringType!.IsAssignableFrom(type) == true;
 
     public static bool IsClient(Type type) =>
@@ -54,8 +56,11 @@ internal sealed class ClientConnection : IAsyncDisposable
         if (database is null || IsRelational?.Invoke(null, [database]) is not true)
             return null;
 
-        return new((DbConnection)GetConnection!.Invoke(null, [database])!, database);
+        return new((DbConnection)GetConnection!.Invoke(null, [database])!, database) { ContextInstance = client };
     }
+
+    /// <summary>Returns the schema that a context names for its tables, or null if the connection decides.</summary>
+    public string? FindSchema() => ContextInstance is null ? null : ContextSchema.Of(ContextInstance);
 
     /// <summary>Whether this is a context that cannot connect. It does not create a file of SQLite.</summary>
     public async Task<bool> IsMissingForContextAsync(CancellationToken cancellationToken) =>

@@ -8,7 +8,8 @@ namespace AspireElection.Migrations;
 /// <param name="Schema">The schema of the table.</param>
 /// <param name="FirstSchema">The first schema of the path, which may not exist, or <c>$user</c>.</param>
 /// <param name="CreationSchema">The schema in which an unqualified <c>CREATE TABLE</c> would create it.</param>
-internal sealed partial record HistoryLocation(string Schema, string? FirstSchema, string? CreationSchema)
+/// <param name="IsOwner">Whether the connection's role owns the table.</param>
+internal sealed partial record HistoryLocation(string Schema, string? FirstSchema, string? CreationSchema, bool IsOwner)
 {
     private const string UserSchema = "$user";
 
@@ -25,6 +26,9 @@ internal sealed partial record HistoryLocation(string Schema, string? FirstSchem
     /// <summary>Whether the path names another schema first. One that is named after the user is no tenant.</summary>
     public bool MayBeForeign => FirstSchema is not (null or UserSchema) && FirstSchema != Schema;
 
+    /// <summary>Whether the path begins with the role's own schema, but leads to the table of another role.</summary>
+    public bool IsOfOtherRole => FirstSchema == UserSchema && CreationSchema != Schema && !IsOwner;
+
     /// <summary>Returns null if the search path does not lead to the table.</summary>
     /// <param name="connection">An open connection to PostgreSQL.</param>
     /// <param name="table">The table's name, quoted as in a statement.</param>
@@ -39,8 +43,11 @@ internal sealed partial record HistoryLocation(string Schema, string? FirstSchem
     }
 
     /// <summary>Returns the query of <see cref="FindAsync"/>, for a caller that sends it in a batch.</summary>
-    public static string Query(string table) =>
-        $"SELECT {SearchPathCheck.Columns(table)}, current_schema()::text AS creation_schema";
+    public static string Query(string table) => $"""
+        SELECT {SearchPathCheck.Columns(table)}, current_schema()::text AS creation_schema,
+            (SELECT pg_get_userbyid(relowner) = current_user FROM pg_class
+                WHERE oid = to_regclass('{table.Replace("'", "''", StringComparison.Ordinal)}')) AS is_owner
+        """;
 
     /// <summary>Reads the row of <see cref="Query"/>.</summary>
     public static HistoryLocation? Read(DbDataReader row)
@@ -50,7 +57,7 @@ internal sealed partial record HistoryLocation(string Schema, string? FirstSchem
 
         var userSchema = row["user_schema"] is string ? UserSchema : null;
         var first = SearchPathCheck.FirstSchema((string)row["search_path"], userSchema);
-        return new(found, first, row["creation_schema"] as string);
+        return new(found, first, row["creation_schema"] as string, row["is_owner"] is true);
     }
 
     /// <summary>

@@ -15,14 +15,14 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Migrations;
 
 /// <summary>Applies the pending migrations of a context.</summary>
-internal sealed class ContextMigrationStep : IMigrationStep
+internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
 {
     private readonly string _election;
     private readonly Func<ContextScope> _createContext;
     private readonly TimeSpan _leaseDuration;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
-    private readonly PostgresHistory _history = new();
+    private readonly PostgresHistory _history;
     private readonly MigrationChecksums _checksums = new();
     private readonly bool _hasDoubtfulAddress;
     private readonly bool _hasSchema;
@@ -39,9 +39,10 @@ internal sealed class ContextMigrationStep : IMigrationStep
         _leaseDuration = leaseDuration;
         _clock = clock;
         _logger = logger;
+        _history = new(new(election, logger));
         using var scope = createContext();
         var context = scope.Context;
-        Name = context.GetType().Name;
+        ContextType = context.GetType();
         _hasSchema = !Providers.IsInMemory(context.Database);
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
@@ -66,7 +67,9 @@ internal sealed class ContextMigrationStep : IMigrationStep
         Version = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 16);
     }
 
-    public string Name { get; }
+    public Type ContextType { get; }
+
+    public string Name => ContextType.Name;
 
     public string Version { get; }
 
@@ -81,6 +84,13 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
     public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) =>
         !_hasSchema || !await IsolatedTask.Start(() => HasPendingAsync(cancellationToken));
+
+    public async Task<bool> IsEmptyAsync(CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.Start("bookkeeping");
+        await using var scope = _createContext();
+        return !_hasSchema || !(await scope.Context.Database.GetAppliedMigrationsAsync(cancellationToken)).Any();
+    }
 
     /// <summary>EF Core compares the model before it migrates, and caches most of that work.</summary>
     public void Prepare()

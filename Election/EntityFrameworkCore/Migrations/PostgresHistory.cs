@@ -9,7 +9,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace AspireElection.Migrations;
 
 /// <summary>Reads a context's history table on PostgreSQL, and checks in which schema it was found.</summary>
-internal sealed class PostgresHistory
+internal sealed class PostgresHistory(HistoryOwnerCheck owner)
 {
     private volatile bool _isOwn;
 
@@ -93,14 +93,19 @@ internal sealed class PostgresHistory
             .DelimitIdentifier(options.MigrationsHistoryTableName ?? HistoryRepository.DefaultTableName);
     }
 
-    private static async Task<HistoryLocation?> LocateAsync(DbContext context, CancellationToken cancellationToken)
+    private async Task<HistoryLocation?> LocateAsync(DbContext context, CancellationToken cancellationToken)
     {
         if (TableOf(context) is not { } table)
             return null;
 
         try
         {
-            return await HistoryLocation.FindAsync(Providers.GetConnection(context.Database), table, cancellationToken);
+            var connection = Providers.GetConnection(context.Database);
+            var location = await HistoryLocation.FindAsync(connection, table, cancellationToken);
+            if (location is not null)
+                owner.Inspect(location, table);
+
+            return location;
         }
         catch (DbException refused) when (refused.SqlState is not null && !refused.IsTransient)
         {

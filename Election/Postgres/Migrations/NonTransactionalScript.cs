@@ -51,7 +51,8 @@ internal sealed partial class NonTransactionalScript(
                 $"{File}: an earlier attempt is still running in the database. " +
                 "The file is retried when that has ended; no action is needed.");
         // Only this session is certain to be on the primary. A standby may lack steps, which would then be repeated.
-        var applied = await AppliedMigrations.ReadAsync(connection, term.Election, ownFiles: null, cancellationToken);
+        var applied = await AppliedMigrations.ReadAsync(
+            connection, term.Election, ownFiles: null, owner: null, cancellationToken);
         if (!applied.ContainsKey(File))
             await RunStepsAsync(connection, text, applied, cancellationToken);
     }

@@ -20,6 +20,8 @@ public sealed class CronDialectTests : SimulatedHostTests
     [InlineData("0 0 8 ? * 2/2", "0 0 8 ? * MON-SAT/2")]
     [InlineData("0 0 8 ? * 6#3", "0 0 8 ? * FRI#3")]
     [InlineData("0 0 8 ? * 6L", "0 0 8 ? * FRIL")]
+    [InlineData("0 0 8 ? * 2 *", "0 0 8 ? * MON")]
+    [InlineData("0 0 8 * * 2 *", "0 0 8 * * MON")]
     public void An_expression_of_AWS_or_Quartz_is_refused_with_a_replacement_that_is_accepted(
         string expression, string replacement)
     {
@@ -28,6 +30,15 @@ public sealed class CronDialectTests : SimulatedHostTests
         Assert.Contains($"'{expression}' is refused", error.Message, StringComparison.Ordinal);
         Assert.Contains($"Write '{replacement}'", error.Message, StringComparison.Ordinal);
         Assert.Equal(replacement, JobSchedule.Cron(replacement).Expression);
+    }
+
+    [Theory]
+    [InlineData("0 0 12 * * ? *", "0 0 12 * * ?")]
+    [InlineData("0 15 10 ? * MON-FRI  * ", "0 15 10 ? * MON-FRI")]
+    public void A_year_of_Quartz_that_matches_every_year_is_dropped(string expression, string expected)
+    {
+        Assert.Equal(expected, JobSchedule.Cron(expression).Expression);
+        AssertStarts(JobSchedule.Manual, $"Jobs:job:Schedule={expression}");
     }
 
     [Theory]

@@ -140,6 +140,7 @@ public sealed class ContextMigrationTests : IDisposable
             """);
 
         await host.MigrateAsync();
+        var logOfWait = host.Log;
         await host.LeadAsync();
         await host.Services.GetRequiredService<Elections>().Candidates[0].Work.Workload.Migrator!.MismatchCheck;
 
@@ -147,7 +148,9 @@ public sealed class ContextMigrationTests : IDisposable
         var descriptions = string.Concat(health.Entries.Values.Select(check => check.Description));
         Assert.Equal(ignoresWarning ? HealthStatus.Healthy : HealthStatus.Degraded, health.Status);
         Assert.Equal(!ignoresWarning, descriptions.Contains("'dotnet ef migrations add'", StringComparison.Ordinal));
-        Assert.Equal(!ignoresWarning, host.Log.Contains("'dotnet ef migrations add'", StringComparison.Ordinal));
+        Assert.All(
+            [logOfWait, host.Log],
+            log => Assert.Equal(ignoresWarning ? 0 : 1, log.AsSpan().Count("'dotnet ef migrations add'")));
     }
 
     private void UseFile(DbContextOptionsBuilder options) => ShopHost.AllowManyProviders(options)

@@ -318,7 +318,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
 
             var state = await test.RunJobAsync(replica.Node, "migrations");
 
-            Assert.Equal(("done", 2L, 2), (state.State, state.Runs, _journal.Count("v1")));
+            Assert.Equal(("done", 2L, 1), (state.State, state.Runs, _journal.Count("v1")));
         });
 
     [Fact]

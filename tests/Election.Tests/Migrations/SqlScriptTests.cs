@@ -42,6 +42,16 @@ public sealed class SqlScriptTests
             Assert.Throws<InvalidOperationException>(() => SqlScript.Parse(new SqlMigration("1.sql", sql))).Message,
             StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("\uFEFF-- +goose NO TRANSACTION\r\n-- +goose Up\r\nSELECT 1;", false)]
+    [InlineData("-- +goose Up\n--+goose no transaction\nSELECT 1;", false)]
+    [InlineData("-- +goose Up\nSELECT 1;\n-- +goose Down\n-- +goose NO TRANSACTION\nSELECT 2;", false)]
+    [InlineData("-- +goose Up\nSELECT '\n-- +goose NO TRANSACTION\n';", true)]
+    [InlineData("-- +goose Up\n/*\n-- +goose NO TRANSACTION\n*/ SELECT 1;", true)]
+    public void A_comment_line_with_NO_TRANSACTION_of_goose_takes_a_file_out_of_its_transaction(
+        string sql, bool isTransactional) =>
+        Assert.Equal(isTransactional, SqlScript.Parse(new SqlMigration("1.sql", sql)).IsTransactional);
+
     [Fact]
     public void SQL_migration_files_are_ordered_by_number_and_hidden_files_and_subfolders_are_ignored()
     {

@@ -1,3 +1,4 @@
+using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
@@ -122,19 +123,91 @@ public sealed class VersionedStepTests : SimulatedHostTests
         Assert.Equal(121, _journal.Lines.Count);
     });
 
-    [Fact]
-    public void Run_again_repeats_a_step_once_although_a_later_step_keeps_failing() => Run(async () =>
+    [Theory]
+    [InlineData(null)]
+    [InlineData("cents")]
+    public void Run_again_repeats_only_the_steps_without_a_version(string? name) => Run(async () =>
     {
-        await using var replica = Create("A1 B1");
+        await using var replica = new Replica("node", Store, election => election
+            .AddStep(() => Apply("converted"), "1", name)
+            .AddStep(() => Apply("seeded")));
         await replica.WaitForAsync();
 
-        _failing = "b1";
         await replica.Node.RunJobAsync("migrations");
-        await World.DelayAsync(TimeSpan.FromSeconds(20));
-        _failing = null;
         await replica.WaitForAsync();
 
-        Assert.Equal(["a1", "b1", "a1", "b1"], _journal.Lines);
+        Assert.Equal(["converted", "seeded", "seeded"], _journal.Lines);
+    });
+
+    [Fact]
+    public void Run_again_does_not_settle_to_which_step_a_record_belongs() => Run(async () =>
+    {
+        await DeployAsync("a1");
+        await using var refused = Create("B1 A1");
+        _ = refused.WaitForAsync();
+        await refused.UntilLoggedAsync("It is unclear");
+
+        await refused.Node.RunJobAsync("migrations");
+        await World.DelayAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(["a1"], _journal.Lines);
+    });
+
+    [Theory]
+    [InlineData("a1", "a2")]
+    [InlineData("A1", "A2")]
+    public void A_step_that_returns_after_its_lease_was_lost_is_refused_until_its_version_changes(
+        string build, string next) => Run(async () =>
+    {
+        var store = new InterceptedStore(Store);
+        await using (var first = new Replica(
+            "first", store, Add, options => options.LeaseDuration = Replica.DefaultLeaseDuration))
+        {
+            _ = first.WaitForAsync();
+            await first.UntilLoggedAsync("remove the step. Otherwise, change its version");
+            await first.Node.RunJobAsync("migrations");
+            await World.DelayAsync(TimeSpan.FromSeconds(5));
+        }
+
+        await using (var named = Create("A1"))
+        {
+            _ = named.WaitForAsync();
+            await named.UntilLoggedAsync("may or may not have finished");
+        }
+
+        await DeployAsync(next);
+        Assert.Equal(["a1", "a2"], _journal.Lines);
+
+        void Add(ElectionBuilder election) => _ = build == "A1"
+            ? election.AddMigrations<IServiceProvider>(OutlastLeaseAsync, "1", "a")
+            : election.AddMigrations<IServiceProvider>(OutlastLeaseAsync, "1");
+
+        async Task OutlastLeaseAsync(IServiceProvider services, CancellationToken cancellationToken)
+        {
+            Apply("a1");
+            store.Failure = new StoreUnavailableException("It restarts.");
+            await World.Clock.PauseAsync(Timeout.InfiniteTimeSpan, cancellationToken);
+            store.Failure = null;
+        }
+    });
+
+    [Theory]
+    [InlineData("1", null, true)]
+    [InlineData("2", null, false)]
+    [InlineData("1", "other", false)]
+    public void A_step_without_a_name_is_refused_if_its_version_has_succeeded_for_a_type_that_is_gone(
+        string version, string? name, bool isRefused) => Run(async () =>
+    {
+        await using (var old = new Replica("old", Store, election => election.AddMigrations<IHostEnvironment>(
+            (_, _) => Task.CompletedTask, "1")))
+            await old.WaitForAsync();
+
+        await using var moved = new Replica(
+            "new", Store, election => election.AddStep(() => { }).AddStep(() => Apply("moved"), version, name));
+        var waiting = moved.WaitForAsync();
+        await (isRefused ? moved.UntilLoggedAsync($"has succeeded for {typeof(IHostEnvironment)}") : waiting);
+
+        Assert.Equal(isRefused ? 0 : 1, _journal.Count("moved"));
     });
 
     [Theory]

@@ -29,6 +29,20 @@ public sealed class OtherToolTests(PostgresServer postgres) : SqlFileFacts(postg
     private const string Dbmate =
         "CREATE TABLE schema_migrations (version varchar); INSERT INTO schema_migrations VALUES ";
 
+    [Fact]
+    public async Task A_file_of_goose_with_NO_TRANSACTION_creates_an_index_concurrently()
+    {
+        await MigrateAsync(Prices, """
+            -- +goose Up
+            -- +goose NO TRANSACTION
+            CREATE INDEX CONCURRENTLY by_cents ON prices (cents);
+            -- +goose Down
+            DROP INDEX CONCURRENTLY by_cents;
+            """);
+
+        Assert.Equal(true, await QueryAsync("SELECT indisvalid FROM pg_index WHERE indexrelid = 'by_cents'::regclass"));
+    }
+
     [Theory]
     [InlineData("DbUp", $"{DbUp}('002_raise.sql')", "002_raise.sql", Raise)]
     [InlineData("DbUp", $"{DbUp}('Shop.Scripts.002_Raise.sql')", "002_raise.sql", Raise)]

@@ -19,6 +19,7 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     private const string Orders = "CREATE TABLE orders (); CREATE SCHEMA IF NOT EXISTS sales";
 
     private readonly string _database = $"shop_{Guid.NewGuid():N}";
+    private string _login = "";
 
     [Theory]
     [InlineData(true, "acme,public", "acme")]
@@ -52,6 +53,23 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
         Assert.Empty(await StartAsync(usesContext, "\"$user\",public", storeSchema: "public"));
 
         Assert.Equal(0L, await postgres.QueryAsync("SELECT count(to_regclass('postgres.orders'))", _database));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_wait_without_a_start_reports_that_a_role_with_a_schema_uses_the_history_of_another_role(
+        bool usesContext)
+    {
+        await StartAsync(usesContext, searchPath: null);
+        await postgres.QueryAsync(
+            $"CREATE ROLE {_database} LOGIN SUPERUSER PASSWORD 'x'; CREATE SCHEMA AUTHORIZATION {_database}",
+            _database);
+        _login = $";Username={_database};Password=x";
+
+        var log = await StartAsync(usesContext, searchPath: null, storeSchema: "public");
+
+        Assert.Matches($"role's schema '{_database}'.*of another role in 'public'", Assert.Single(log));
     }
 
     [Theory]
@@ -97,7 +115,8 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
         bool usesContext, string? searchPath, string? schema = null, string? storeSchema = null, bool isRefused = false)
     {
         storeSchema ??= schema;
-        await using var source = NpgsqlDataSource.Create(new NpgsqlConnectionStringBuilder(postgres.ConnectionString)
+        var address = postgres.ConnectionString + _login;
+        await using var source = NpgsqlDataSource.Create(new NpgsqlConnectionStringBuilder(address)
         {
             Database = _database,
             SearchPath = searchPath,

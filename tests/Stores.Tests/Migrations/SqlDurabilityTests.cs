@@ -29,7 +29,7 @@ public sealed class SqlDurabilityTests(PostgresServer postgres) : SqlFileFacts(p
         await using var connection = await source.OpenConnectionAsync();
         var before = proxy.RoundTrips;
 
-        var applied = await AppliedMigrations.ReadAsync(connection, "shop", [], default);
+        var applied = await AppliedMigrations.ReadAsync(connection, "shop", [], owner: null, default);
 
         Assert.Equal(["1.sql"], applied.Keys);
         Assert.Equal(2, proxy.RoundTrips - before);

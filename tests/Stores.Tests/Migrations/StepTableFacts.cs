@@ -2,7 +2,9 @@ using System.Data.Common;
 using System.Globalization;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using AspireElection.Tests.Sql;
+using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Migrations;
@@ -68,9 +70,73 @@ public abstract class StepTableFacts(SqlDatabase database) : IAsyncLifetime
 
         var error = await FailAsync();
         Assert.Equal(price, await ReadPriceAsync());
-        var statement = error[error.IndexOf("INSERT", StringComparison.Ordinal)..];
-        await database.QueryAsync(statement.Replace(", 1 FROM", $", {answer} FROM", StringComparison.Ordinal));
+        await DecideAsync(error, answer);
         await StartAsync();
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
+    public async Task Run_again_repeats_a_step_only_in_a_new_database()
+    {
+        await using var replica = Create("cents");
+        await replica.WaitForAsync();
+
+        await RunAgainAsync();
+        Assert.Equal(500, await ReadPriceAsync());
+
+        await EmptyDatabaseAsync();
+        await RunAgainAsync();
+        Assert.Equal(500, await ReadPriceAsync());
+
+        async Task RunAgainAsync()
+        {
+            await replica.Node.RunJobAsync("migrations");
+            await replica.WaitForAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Run_again_does_not_decide_about_a_restored_dump()
+    {
+        await using var replica = Create("cents");
+        await replica.WaitForAsync();
+        await database.QueryAsync($"DROP TABLE {Table}");
+
+        await replica.Node.RunJobAsync("migrations");
+
+        await replica.UntilLoggedAsync("restoring an older dump");
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Theory]
+    [InlineData(500, "1")]
+    [InlineData(5, "0")]
+    public async Task A_step_that_returns_after_its_lease_was_lost_is_refused_until_the_statement_decides(
+        int price, string answer)
+    {
+        await CreateSchemaAsync();
+        var update = $"UPDATE prices SET amount = {price}";
+        await using (var replica = await LoseLeaseAsync(() => database.QueryAsync(update)))
+            await replica.UntilLoggedAsync("If the database has the step's changes");
+
+        await LoseStoreAsync();
+        var error = await FailAsync();
+        Assert.Contains("may or may not have finished", error, StringComparison.Ordinal);
+        Assert.Equal(price, await ReadPriceAsync());
+        await DecideAsync(error, answer);
+        await StartAsync();
+
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
+    public async Task A_doubt_that_is_recorded_after_the_successor_has_finished_the_step_refuses_nothing()
+    {
+        await using var replica = await LoseLeaseAsync(() => StartAsync());
+
+        await replica.WaitForAsync();
         await StartAsync();
 
         Assert.Equal(500, await ReadPriceAsync());
@@ -107,6 +173,35 @@ public abstract class StepTableFacts(SqlDatabase database) : IAsyncLifetime
     {
         await using var replica = Create(name);
         await replica.WaitForAsync();
+    }
+
+    private async Task DecideAsync(string error, string answer)
+    {
+        var statement = error[error.IndexOf("INSERT", StringComparison.Ordinal)..];
+        await database.QueryAsync(statement.Replace(", 1 FROM", $", {answer} FROM", StringComparison.Ordinal));
+    }
+
+    /// <summary>Starts a replica whose step loses the lease, awaits the given function, and returns.</summary>
+    private async Task<Replica> LoseLeaseAsync(Func<Task> withoutLease)
+    {
+        var store = new InterceptedStore(Store);
+        var replica = new Replica(
+            "frozen",
+            store,
+            election => election.AddMigrations<DbConnection>(OutlastLeaseAsync, "1", "it's in cents")
+                .Services.AddScoped(_ => database.CreateConnection()),
+            options => options.LeaseDuration = TimeSpan.FromSeconds(3));
+        _ = replica.WaitForAsync();
+        await replica.UntilLoggedAsync("Check its data");
+        return replica;
+
+        async Task OutlastLeaseAsync(DbConnection connection, CancellationToken cancellationToken)
+        {
+            store.Failure = new StoreUnavailableException("It restarts.");
+            await TimeProvider.System.PauseAsync(Timeout.InfiniteTimeSpan, cancellationToken);
+            await withoutLease();
+            store.Failure = null;
+        }
     }
 
     private async Task<int> ReadPriceAsync() =>

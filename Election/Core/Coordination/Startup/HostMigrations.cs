@@ -17,11 +17,6 @@ internal static class HostMigrations
     /// </summary>
     public static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(3);
 
-    /// <summary>
-    /// The same for an explicit wait. No host may follow it, and only a started node reports a changed model.
-    /// </summary>
-    public static readonly TimeSpan HeadStartOfWait = TimeSpan.FromSeconds(1);
-
     /// <param name="candidate">The candidate of an election that may have migrations.</param>
     /// <param name="login">A login to the database that is in progress.</param>
     /// <param name="startChecks">Fails if a server is unsuitable, in which case nothing may be migrated.</param>

@@ -6,7 +6,7 @@ namespace AspireElection.Migrations;
 
 /// <summary>Calls the steps of one run in order, and decides when they are canceled.</summary>
 /// <param name="job">This build's migrations.</param>
-/// <param name="request">The request to run all steps again, or null.</param>
+/// <param name="request">The request to run the migrations again, or null.</param>
 /// <param name="types">Reloads the database's types between the steps.</param>
 /// <param name="node">The context of the main election.</param>
 internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, TypeReloader types, ElectionContext node)
@@ -68,7 +68,7 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
         ThrowIfEnding(term);
         term.Leadership.PoolUsage.Track();
         var token = _cancellation.Token;
-        var versions = new VersionedRun(job.VersionedSteps, term, record.OwnSteps, request is not null, token);
+        var versions = new VersionedRun(job, term, record.OwnSteps, token);
         await versions.DecideAsync();
         foreach (var step in job.Steps)
             await step.CheckAsync(job.Steps, token);
@@ -76,15 +76,14 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
         await versions.BeginAsync();
         var resumesEarlierRun = record.Job.State?.Status is not (null or LeaderJobStatus.Done);
         // An earlier run may have executed its steps and ended before it notified the caches.
-        var mayHaveChangedData = resumesEarlierRun || !record.Job.Versions.Contains(job.Version);
+        var mayHaveChangedData = resumesEarlierRun || request is not null || !record.Job.Versions.Contains(job.Version);
         foreach (var (index, step) in job.Steps.Index())
         {
             // A step, such as one that seeds data, may use the types that were created before it.
             if (index > 0 || resumesEarlierRun)
                 await types.ReloadAsync();
 
-            var mustRepeat = request?.HasRepeated(step) == false;
-            if (await versions.HasSucceededAsync(step) && !mustRepeat)
+            if (await versions.HasSucceededAsync(step))
             {
                 await versions.OnSkippedAsync(step);
                 continue;
@@ -93,7 +92,7 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
             await versions.RecordOwedAsync();
             try
             {
-                await RunStepAsync(step, term, progress => report((index + progress) / job.Steps.Count));
+                await RunStepAsync(step, versions, term, progress => report((index + progress) / job.Steps.Count));
             }
             catch (Exception)
             {
@@ -101,7 +100,6 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
                 throw;
             }
 
-            request?.OnRepeated(step);
             mayHaveChangedData = true;
             // Each success is recorded immediately, so that it is not repeated if a later step fails.
             await versions.OnSucceededAsync(step);
@@ -113,7 +111,7 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
     }
 
     /// <summary>Throws unless the step has finished. One that returns after its cancellation may not have.</summary>
-    private async Task RunStepAsync(IMigrationStep step, TermContext term, Func<double, Task> report)
+    private async Task RunStepAsync(IMigrationStep step, VersionedRun versions, TermContext term, Func<double, Task> report)
     {
         var token = _cancellation.Token;
         // A step with a version must not be repeated, so a planned stop lets it finish.
@@ -125,6 +123,9 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
         var context = new JobContext(term.Leadership, term.Context.Ledger, report);
         await ElectionTelemetry.TraceStepAsync($"migrate {step.Name}", () => step.RunAsync(context, token));
         var mayBeUnfinished = token.IsCancellationRequested && !_hasStoppedHost;
+        if (mayBeUnfinished && step.VersionedName is not null && !term.Leadership.IsTrusted)
+            await versions.OnDoubtAsync(step);
+
         if (mayBeUnfinished)
             throw new OperationCanceledException(token);
     }

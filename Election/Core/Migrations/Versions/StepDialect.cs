@@ -4,35 +4,55 @@ namespace AspireElection.Migrations;
 
 /// <summary>What differs between the servers in the statements of <see cref="StepTable"/>.</summary>
 /// <param name="TextType">The type of a text column without a limit.</param>
-/// <param name="FindTable">A query that returns a row if the table exists.</param>
-/// <param name="ListTables">A query for the names of all tables that are not the server's or an extension's.</param>
+/// <param name="FindTable">
+/// A query that returns a row if the table exists. If the server has schemas, its parameter is the table's schema.
+/// </param>
+/// <param name="ListTables">
+/// A query for the schemas and names of all tables that are not the server's or an extension's.
+/// </param>
 internal sealed record StepDialect(string TextType, string FindTable, string ListTables)
 {
     private const string Table = StepTable.Name;
 
     private static readonly StepDialect Postgres = new(
         "text",
-        $"SELECT 1 WHERE has_table_privilege(to_regclass('{Table}'), 'SELECT')",
+        $"""
+        SELECT 1 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+        WHERE nspname = $1::name AND relname = '{Table}'
+            AND has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
+        """,
         """
-        SELECT relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+        SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
         WHERE relkind IN ('r', 'p') AND nspname <> 'information_schema' AND NOT starts_with(nspname, 'pg_')
             AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (c.tableoid, c.oid, 'e'))
-        """);
+        """)
+    {
+        ListSearchPath = "SELECT unnest(current_schemas(false))::text",
+    };
 
     private static readonly StepDialect MySql = new(
         "text CHARACTER SET utf8mb4",
         $"SELECT 1 FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = '{Table}'",
-        "SELECT CAST(table_name AS char) FROM information_schema.tables WHERE table_schema = DATABASE()");
+        "SELECT '', CAST(table_name AS char) FROM information_schema.tables WHERE table_schema = DATABASE()");
 
     private static readonly StepDialect SqlServer = new(
         "nvarchar(max)",
-        $"SELECT 1 WHERE OBJECT_ID(N'{Table}', N'U') IS NOT NULL",
-        "SELECT name FROM sys.tables WHERE is_ms_shipped = 0");
+        $"SELECT 1 FROM sys.tables WHERE schema_id = SCHEMA_ID(@p0) AND name = N'{Table}'",
+        "SELECT SCHEMA_NAME(schema_id), name FROM sys.tables WHERE is_ms_shipped = 0")
+    {
+        ListSearchPath = "SELECT name FROM sys.schemas WHERE name IN (SCHEMA_NAME(), N'dbo') " +
+            "ORDER BY CASE WHEN name = SCHEMA_NAME() THEN 0 ELSE 1 END",
+    };
 
     public static StepDialect Sqlite { get; } = new(
         "text",
         $"SELECT 1 FROM sqlite_master WHERE name = '{Table}'",
-        "SELECT name FROM sqlite_master WHERE type = 'table' AND substr(name, 1, 7) <> 'sqlite_'");
+        "SELECT '', name FROM sqlite_master WHERE type = 'table' AND substr(name, 1, 7) <> 'sqlite_'");
+
+    /// <summary>
+    /// A query for the schemas in which an unqualified name is resolved, in order. Null if the server has no schemas.
+    /// </summary>
+    public string? ListSearchPath { get; private init; }
 
     /// <summary>Npgsql rewrites named parameters, and an application can turn that off.</summary>
     public bool HasNamedParameters => !ReferenceEquals(this, Postgres);
@@ -46,6 +66,17 @@ internal sealed record StepDialect(string TextType, string FindTable, string Lis
         "SQLITECONNECTION" => Sqlite,
         _ => null,
     };
+
+    /// <summary>Returns the table's name for a statement. An empty schema leaves it unqualified.</summary>
+    public string TableIn(string schema)
+    {
+        if (schema.Length == 0)
+            return Table;
+
+        return ReferenceEquals(this, SqlServer)
+            ? $"[{schema.Replace("]", "]]", StringComparison.Ordinal)}].{Table}"
+            : $"\"{schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\".{Table}";
+    }
 
     /// <summary>The drivers of MySQL and SQL Server put their error numbers into the exception's data.</summary>
     /// <param name="exception">What resolving or opening a connection has thrown.</param>

@@ -60,4 +60,21 @@ internal static class StepIdentities
                 $"{AddNames}, and keep the earlier steps in their positions for that deployment.");
         }
     }
+
+    /// <summary>Throws if a pending step without a name may have succeeded under another service type.</summary>
+    public static void ThrowIfTypeMayHaveChanged(IReadOnlyCollection<VersionedStep> steps, StepRecords records)
+    {
+        var services = steps.Select(step => step.Service);
+        foreach (var step in steps.Where(step => step.Name is null && !records.HasSucceeded(step)))
+        {
+            if (records.ServicesWith(step.Version).Except(services).FirstOrDefault() is not { } former)
+                continue;
+
+            throw new InvalidOperationException(
+                $"It is unclear whether the migration step {step} has run, because that version has succeeded for " +
+                $"{former}, which has no such step in this build. If the type was renamed or moved, remove the " +
+                "step, or give it a name in a deployment before the move. A name that it receives now makes it a " +
+                "new step, which runs.");
+        }
+    }
 }

@@ -8,8 +8,8 @@ namespace AspireElection.Migrations;
 /// may return to a build in which they have no names.
 /// </param>
 /// <param name="Notes">
-/// The named steps that have succeeded, the positions that a build with names has settled, and the lists of unnamed
-/// steps that have begun.
+/// The named steps that have succeeded, the positions that a build with names has settled, the lists of unnamed steps
+/// that have begun, and the steps that are in doubt.
 /// </param>
 /// <param name="Marks">The successes that their database has recorded too, or has refused to record.</param>
 internal sealed record StepRecords(
@@ -19,6 +19,7 @@ internal sealed record StepRecords(
     private const string NotesKey = MigrationRecord.Key + "/step-notes";
     private const string MarksKey = MigrationRecord.Key + "/step-marks";
     private const string Settled = "settled ";
+    private const string Doubt = "doubt ";
     private const string InDatabase = "database ";
     private const string OnlyInStore = "store ";
     private const int MaxOthers = 100;
@@ -33,7 +34,8 @@ internal sealed record StepRecords(
         Parse(entries.GetValueOrDefault(MarksKey)));
 
     /// <summary>Returns the records that the runs of a database's successes have left in the store.</summary>
-    public static StepRecords From(IEnumerable<StepRow> rows) => rows.Where(row => row.HasSucceeded)
+    public static StepRecords From(IEnumerable<StepRow> rows) => rows
+        .Where(row => row.Outcome == StepOutcome.Succeeded)
         .Select(row => row.Step)
         .Aggregate(None, (records, step) => (step.Name is null ? records : records.Settle(step.Service))
             .WithSuccess(step)
@@ -42,7 +44,7 @@ internal sealed record StepRecords(
     public StepInStore Find(VersionedStep step)
     {
         if (!HasSucceeded(step))
-            return StepInStore.Absent;
+            return DoubtsOf(step).Any(Notes.Contains) ? StepInStore.InDoubt : StepInStore.Absent;
 
         if (HasMark(step, InDatabase))
             return StepInStore.Marked;
@@ -62,10 +64,18 @@ internal sealed record StepRecords(
         .GroupBy(entry => entry.Parts[0], (_, entries) => entries.Last())
         .Any(latest => latest.Parts[^1] == step.Version && MayBelongTo(step, latest.Id));
 
+    /// <summary>Returns the service types for which a step with the given version has succeeded.</summary>
+    public IEnumerable<string> ServicesWith(string version) => Positions
+        .Select(id => id.Split('#', 2))
+        .Where(parts => parts[^1].Split(':', 2)[^1] == version)
+        .Select(parts => parts[0]);
+
     public StepRecords With(StepRecords later) =>
         new(Append(Positions, later.Positions), Append(Notes, later.Notes), Append(Marks, later.Marks));
 
     public StepRecords WithNote(string note) => this with { Notes = Append(Notes, [note]) };
+
+    public StepRecords WithDoubt(VersionedStep step) => WithNote(DoubtsOf(step)[0]);
 
     public StepRecords WithSuccess(VersionedStep step) =>
         With(new([step.PositionId], step.NameId is { } id ? [Settled + step.PositionId, id] : [], []));
@@ -90,7 +100,7 @@ internal sealed record StepRecords(
         var positions = Keep(Positions, steps.Select(step => step.PositionId));
         var settled = positions.Select(id => Settled + id).Intersect(Notes);
         var others = Notes.Where(note => !note.StartsWith(Settled, StringComparison.Ordinal)).ToList();
-        var notes = Keep(others, steps.Select(step => step.NameId));
+        var notes = Keep(others, steps.Select(step => step.NameId).Concat(steps.SelectMany(DoubtsOf)));
         var marks = positions.Concat(notes).SelectMany(id => new[] { InDatabase + id, OnlyInStore + id });
         return new(positions, [.. settled, .. notes], [.. marks.Intersect(Marks)]);
 
@@ -113,6 +123,10 @@ internal sealed record StepRecords(
         if (!Positions.SequenceEqual(stored.Positions))
             await ledger.WriteAsync(leadership.Term, PositionsKey, JobRecord.ToJson(Positions), call.Token);
     }
+
+    /// <summary>The step's own note comes first. A step that has received a name keeps its earlier doubt.</summary>
+    private static string[] DoubtsOf(VersionedStep step) =>
+        step.Name is null ? [Doubt + step.PositionId] : [$"{Doubt}{step.Name}:{step.Version}", Doubt + step.PositionId];
 
     private static List<string> Parse(string? json) => [.. JobRecord.ParseVersions(json).OfType<string>()];
 

@@ -5,6 +5,9 @@ internal enum StepInStore
 {
     Absent,
 
+    /// <summary>The step has returned after its lease was lost, which its database could not record.</summary>
+    InDoubt,
+
     /// <summary>A success that has not been copied to the database, as one of an earlier release.</summary>
     Unmarked,
 
@@ -25,6 +28,12 @@ internal enum StepInDatabase
     /// <summary>The database was found empty, or an operator has decided that the step must run.</summary>
     Owed,
 
+    /// <inheritdoc cref="StepOutcome.InDoubt"/>
+    InDoubt,
+
+    /// <summary>Only <see cref="StepTables.Shared"/> has the success, so it may be another deployment's.</summary>
+    Shared,
+
     /// <summary>The success is recorded only under the identity that the step had before it received a name.</summary>
     Inherited,
     Succeeded,
@@ -40,6 +49,15 @@ internal enum StepVerdict
 
     /// <summary>The database has been replaced. A restored dump may have the step's changes without its row.</summary>
     Unclear,
+
+    /// <summary>The shared table has this deployment's success, which counts unless the schema is new.</summary>
+    SharedAndStored,
+
+    /// <summary>The shared table has a success that the store lacks, so nothing shows whose it is.</summary>
+    OnlyShared,
+
+    /// <inheritdoc cref="StepOutcome.InDoubt"/>
+    InDoubt,
 }
 
 /// <summary>Decides whether a versioned step runs, without side effects.</summary>
@@ -49,6 +67,9 @@ internal static class StepRules
     {
         (_, StepInDatabase.Succeeded) => StepVerdict.Done,
         (_, StepInDatabase.Inherited) => StepVerdict.Unrecorded,
+        (StepInStore.InDoubt, _) or (_, StepInDatabase.InDoubt) => StepVerdict.InDoubt,
+        (StepInStore.Absent, StepInDatabase.Shared) => StepVerdict.OnlyShared,
+        (StepInStore.Marked, StepInDatabase.Shared) => StepVerdict.SharedAndStored,
         (StepInStore.Absent, _) or (_, StepInDatabase.Owed) => StepVerdict.Pending,
         (StepInStore.StoreOnly, _) or (_, StepInDatabase.Unsupported) => StepVerdict.Done,
         (StepInStore.Unmarked, _) => StepVerdict.Unrecorded,

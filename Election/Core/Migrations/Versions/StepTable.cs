@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Migrations;
 
-/// <summary>Accesses <c>election_migration_steps</c> through the service of a step.</summary>
+/// <summary>Accesses <c>election_migration_steps</c> in the schema of a step, through its service.</summary>
 /// <param name="election">The name of the main election.</param>
 /// <param name="service">The type of a context, a data source or a connection.</param>
 /// <param name="scopes">Creates a scope for each access, so that the step receives an unused service.</param>
@@ -16,30 +16,44 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
     private const string Columns = "service, ordinal, name, version, succeeded";
 
     /// <summary>Returns the statement with which an operator adds a row.</summary>
-    public static string DescribeInsert(string election, VersionedStep step) => Insert(
+    public static string DescribeInsert(string table, string election, VersionedStep step) => Insert(
+        table,
         Quote(election),
         FormattableString.Invariant(
             $"{Quote(step.Service)}, {step.Position}, {Quote(step.Name ?? "")}, {Quote(step.Version)}, 1"));
 
-    public Task<IReadOnlyList<StepRow>?> ReadAsync(CancellationToken cancellationToken) =>
-        UseAsync<IReadOnlyList<StepRow>?>(
-            async session =>
+    public Task<StepTables?> ReadAsync(CancellationToken cancellationToken) => UseAsync<StepTables?>(
+        async session =>
+        {
+            var own = await TryReadAsync(session, session.Schema) ?? new(session.Table, []);
+            foreach (var schema in session.SearchPath.Where(schema => schema != session.Schema))
             {
-                if (!await session.HasTableAsync())
-                    return [];
+                if (await TryReadAsync(session, schema) is { } shared)
+                    return new(own, shared);
+            }
 
-                var sql = $"SELECT {Columns} FROM {Name} WHERE election = {session.Marker(0)} ORDER BY number";
-                return await session.QueryAsync(sql, ReadRow, election);
-            },
-            ifMissing: () => [],
-            ifUnsupported: null,
-            cancellationToken);
+            return new(own);
+        },
+        ifMissing: () => new(new(Name, [])),
+        ifUnsupported: null,
+        cancellationToken);
 
-    public Task<bool> IsDatabaseEmptyAsync(CancellationToken cancellationToken) => UseAsync(
-        async session => (await session.QueryAsync(session.Dialect.ListTables, row => row.GetString(0)))
-            .TrueForAll(IsBookkeeping),
-        ifMissing: () => true,
-        ifUnsupported: false,
+    public Task<ApplicationTables> FindTablesAsync(CancellationToken cancellationToken) => UseAsync(
+        async session =>
+        {
+            var tables = await session.QueryAsync(
+                session.Dialect.ListTables, row => (Schema: row.GetString(0), Name: row.GetString(1)));
+            tables.RemoveAll(table => IsBookkeeping(table.Name));
+            if (tables.Count == 0)
+                return ApplicationTables.None;
+
+            // SQL Server ignores the case of a schema's name by default.
+            return tables.Exists(table => table.Schema.Equals(session.Schema, StringComparison.OrdinalIgnoreCase))
+                ? ApplicationTables.InStepSchema
+                : ApplicationTables.OnlyInOtherSchemas;
+        },
+        ifMissing: () => ApplicationTables.None,
+        ifUnsupported: ApplicationTables.InStepSchema,
         cancellationToken);
 
     public Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken) => UseAsync(
@@ -62,9 +76,9 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
 
     private static string Quote(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
-    private static string Insert(string election, string values) =>
-        $"INSERT INTO {Name} (election, number, {Columns}) SELECT {election}, COALESCE(MAX(number), 0) + 1, " +
-        $"{values} FROM {Name} WHERE election = {election}";
+    private static string Insert(string table, string election, string values) =>
+        $"INSERT INTO {table} (election, number, {Columns}) SELECT {election}, COALESCE(MAX(number), 0) + 1, " +
+        $"{values} FROM {table} WHERE election = {election}";
 
     /// <summary>These tables exist before the first step runs, and have none of the application's data.</summary>
     private static bool IsBookkeeping(string table) =>
@@ -74,29 +88,40 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
     {
         var name = row.GetString(2);
         var step = new VersionedStep(row.GetString(0), NumberAt(1), name.Length == 0 ? null : name, row.GetString(3));
-        return new(step, HasSucceeded: NumberAt(4) != 0);
+        var outcome = (StepOutcome)NumberAt(4);
+        return new(step, Enum.IsDefined(outcome) ? outcome : StepOutcome.Succeeded);
 
         int NumberAt(int column) => Convert.ToInt32(row.GetValue(column), CultureInfo.InvariantCulture);
+    }
+
+    private async Task<StepRows?> TryReadAsync(Session session, string schema)
+    {
+        if (!await session.HasTableAsync(schema))
+            return null;
+
+        var table = session.Dialect.TableIn(schema);
+        var sql = $"SELECT {Columns} FROM {table} WHERE election = {session.Marker(0)} ORDER BY number";
+        return new(table, await session.QueryAsync(sql, ReadRow, election));
     }
 
     private async Task AddAsync(Session session, StepRow? row)
     {
         // A user who may only write to existing tables cannot even run CREATE TABLE IF NOT EXISTS.
-        if (!await session.HasTableAsync())
+        if (!await session.HasTableAsync(session.Schema))
         {
             var text = session.Dialect.TextType;
             await session.ExecuteAsync(
-                $"CREATE TABLE {Name} (election varchar(128) NOT NULL, number int NOT NULL, service {text} NOT NULL, " +
-                $"ordinal int NOT NULL, name {text} NOT NULL, version {text} NOT NULL, succeeded int NOT NULL, " +
-                "PRIMARY KEY (election, number))");
+                $"CREATE TABLE {session.Table} (election varchar(128) NOT NULL, number int NOT NULL, " +
+                $"service {text} NOT NULL, ordinal int NOT NULL, name {text} NOT NULL, version {text} NOT NULL, " +
+                "succeeded int NOT NULL, PRIMARY KEY (election, number))");
         }
 
-        if (row is not ({ } step, var hasSucceeded))
+        if (row is not ({ } step, var outcome))
             return;
 
-        object[] values = [election, step.Service, step.Position, step.Name ?? "", step.Version, hasSucceeded ? 1 : 0];
+        object[] values = [election, step.Service, step.Position, step.Name ?? "", step.Version, (int)outcome];
         var markers = string.Join(", ", Enumerable.Range(1, values.Length - 1).Select(session.Marker));
-        await session.ExecuteAsync(Insert(session.Marker(0), markers), values);
+        await session.ExecuteAsync(Insert(session.Table, session.Marker(0), markers), values);
     }
 
     private object Resolve(IServiceProvider services)
@@ -132,7 +157,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
             await client.OpenAsync(cancellationToken);
             // An in-memory database may not outlast this connection.
             var isInMemory = isSqlite && !File.Exists(client.Connection.DataSource);
-            return isInMemory ? ifUnsupported : await use(new(client.Connection, dialect, cancellationToken));
+            return isInMemory ? ifUnsupported : await use(await Session.BeginAsync(client, dialect, cancellationToken));
         }
         catch (Exception exception)
         {
@@ -150,9 +175,28 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
 
     private sealed record Session(DbConnection Connection, StepDialect Dialect, CancellationToken CancellationToken)
     {
+        public IReadOnlyList<string> SearchPath { get; private init; } = [];
+
+        /// <summary>The schema of the step's data. Empty if the server has no schemas, or the path has none.</summary>
+        public string Schema { get; private init; } = "";
+
+        public string Table => Dialect.TableIn(Schema);
+
+        public static async Task<Session> BeginAsync(
+            ClientConnection client, StepDialect dialect, CancellationToken cancellationToken)
+        {
+            var session = new Session(client.Connection, dialect, cancellationToken);
+            if (dialect.ListSearchPath is null)
+                return session;
+
+            var path = await session.QueryAsync(dialect.ListSearchPath, row => row.GetString(0));
+            return session with { SearchPath = path, Schema = client.FindSchema() ?? path.FirstOrDefault("") };
+        }
+
         public string Marker(int index) => Dialect.HasNamedParameters ? $"@p{index}" : $"${index + 1}";
 
-        public async Task<bool> HasTableAsync() => (await QueryAsync(Dialect.FindTable, _ => true)).Count > 0;
+        public async Task<bool> HasTableAsync(string schema) =>
+            (await QueryAsync(Dialect.FindTable, _ => true, Dialect.ListSearchPath is null ? [] : [schema])).Count > 0;
 
         public async Task ExecuteAsync(string sql, params object[] values) => await QueryAsync(sql, _ => true, values);
 

@@ -4,14 +4,18 @@ using AspireElection.Telemetry;
 namespace AspireElection.Migrations;
 
 /// <summary>Decides which versioned steps one run executes, and records their successes.</summary>
-/// <param name="steps">The build's versioned steps.</param>
+/// <param name="job">The build's migrations.</param>
 /// <param name="term">The term of the migration lease.</param>
 /// <param name="stored">What the ledger of the migration election has at the start of the run.</param>
-/// <param name="repeatsAll">Whether an operator has requested all steps, so that no doubt matters.</param>
 /// <param name="cancellationToken">Cancels the requests to the databases.</param>
 internal sealed class VersionedRun(
-    VersionedSteps steps, TermContext term, StepRecords stored, bool repeatsAll, CancellationToken cancellationToken)
+    MigrationJob job, TermContext term, StepRecords stored, CancellationToken cancellationToken)
 {
+    /// <summary>The outcome of a step is recorded even if the run is canceled, because it cannot be recovered.</summary>
+    private static readonly TimeSpan OutcomeTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly VersionedSteps _steps = job.VersionedSteps;
+
     /// <summary>The steps whose database was empty at the start of this run, and does not show that yet.</summary>
     private readonly List<IMigrationStep> _owed = [];
     private readonly Dictionary<IMigrationStep, StepVerdict> _verdicts = [];
@@ -22,7 +26,10 @@ internal sealed class VersionedRun(
     /// <exception cref="InvalidOperationException">It is unclear whether a step has run.</exception>
     public async Task DecideAsync()
     {
-        foreach (var service in steps.ByService)
+        foreach (var step in _steps.UnrecordedDoubts)
+            await RecordDoubtAsync(step);
+
+        foreach (var service in _steps.ByService)
         {
             try
             {
@@ -39,7 +46,7 @@ internal sealed class VersionedRun(
         await ResolveDoubtsAsync();
     }
 
-    public Task BeginAsync() => steps.IsEmpty ? Task.CompletedTask : StoreAsync(steps.CarryOver());
+    public Task BeginAsync() => _steps.IsEmpty ? Task.CompletedTask : StoreAsync(_steps.CarryOver());
 
     /// <summary>Must be called when it is the step's turn.</summary>
     public async Task<bool> HasSucceededAsync(IMigrationStep step)
@@ -47,10 +54,21 @@ internal sealed class VersionedRun(
         if (step.VersionedName is null)
             return false;
 
-        if (!_verdicts.ContainsKey(step))
+        var service = _steps.ByService.First(service => service.Contains(step));
+        if (!_verdicts.TryGetValue(step, out var verdict))
         {
-            await JudgeAsync(steps.ByService.First(service => service.Contains(step)));
+            await JudgeAsync(service);
             await ResolveDoubtsAsync();
+        }
+        else if (verdict == StepVerdict.Pending && step.Table is not null)
+        {
+            // A node that has lost the lease may have recorded its outcome since this run began.
+            var current = (await _steps.JudgeAsync(service, cancellationToken))[step];
+            if (current == StepVerdict.InDoubt)
+                throw await RefuseInDoubtAsync(step);
+
+            if (_steps.FindInDatabase(step) == StepInDatabase.Succeeded)
+                _verdicts[step] = StepVerdict.Done;
         }
 
         return _verdicts[step] != StepVerdict.Pending;
@@ -64,18 +82,19 @@ internal sealed class VersionedRun(
     {
         foreach (var step in _owed.ToList())
         {
-            if (await TryAddAsync(step, hasSucceeded: false) is not Recorded.InDatabase)
+            if (await TryAddAsync(step, StepOutcome.Owed, cancellationToken) is not Recorded.InDatabase)
                 continue;
 
             _owed.Remove(step);
-            steps.OnOwed(step);
+            _steps.OnOwed(step);
         }
     }
 
     /// <summary>Copies a success that only the store has to the step's database.</summary>
     public async Task OnSkippedAsync(IMigrationStep step)
     {
-        if (steps.FindInDatabase(step) is not (StepInDatabase.Unsupported or StepInDatabase.Succeeded))
+        _owed.Remove(step);
+        if (_steps.FindInDatabase(step) is not (StepInDatabase.Unsupported or StepInDatabase.Succeeded))
             await RecordAsync(step);
     }
 
@@ -85,58 +104,137 @@ internal sealed class VersionedRun(
             return;
 
         _owed.Remove(step);
-        steps.OnSucceeded(step);
+        _steps.OnSucceeded(step);
         await RecordAsync(step);
+    }
+
+    /// <summary>Records that a step has returned after the lease was lost, so that it is not repeated.</summary>
+    public Task OnDoubtAsync(IMigrationStep step)
+    {
+        _owed.Remove(step);
+        MigrationLog.StepInDoubt(term.Logger, Election, _steps.IdentityOf(step).ToString());
+        return RecordDoubtAsync(step);
     }
 
     private async Task JudgeAsync(List<IMigrationStep> service)
     {
-        foreach (var (step, verdict) in await steps.JudgeAsync(service, cancellationToken))
+        foreach (var (step, verdict) in await _steps.JudgeAsync(service, cancellationToken))
             _verdicts[step] = verdict;
     }
 
     private async Task ResolveDoubtsAsync()
     {
-        if (!repeatsAll)
-            steps.ThrowIfAmbiguous();
-
-        foreach (var step in _verdicts.Keys.Where(step => _verdicts[step] == StepVerdict.Unclear).ToList())
+        _steps.ThrowIfAmbiguous();
+        foreach (var (step, verdict) in _verdicts.ToList())
         {
-            var isEmpty = await step.Table!.IsDatabaseEmptyAsync(cancellationToken);
-            if (isEmpty)
-                _owed.Add(step);
-            // The operator's statement needs the table. If it cannot be created, the store decides.
-            else if (!repeatsAll && await step.Table.TryAddAsync(row: null, cancellationToken) is null)
-                throw Refuse(steps.IdentityOf(step));
+            if (verdict == StepVerdict.InDoubt)
+                throw await RefuseInDoubtAsync(step);
 
-            _verdicts[step] = isEmpty ? StepVerdict.Pending : StepVerdict.Done;
+            if (verdict is StepVerdict.Unclear or StepVerdict.SharedAndStored or StepVerdict.OnlyShared)
+                _verdicts[step] = await DecideWithoutRowAsync(step, verdict);
         }
+    }
+
+    /// <summary>Decides about a step whose success is recorded, but not in its own table.</summary>
+    private async Task<StepVerdict> DecideWithoutRowAsync(IMigrationStep step, StepVerdict verdict)
+    {
+        if (await IsDatabaseNewAsync(step))
+        {
+            _owed.Add(step);
+            return StepVerdict.Pending;
+        }
+
+        if (verdict == StepVerdict.SharedAndStored)
+            return StepVerdict.Unrecorded;
+
+        // The operator's statement needs the table. If it cannot be created, the store's success decides.
+        var refusal = await step.Table!.TryAddAsync(row: null, cancellationToken);
+        if (refusal is not null && verdict == StepVerdict.Unclear)
+            return StepVerdict.Done;
+
+        var tables = await step.Table.ReadAsync(cancellationToken);
+        var identity = _steps.IdentityOf(step);
+        throw verdict == StepVerdict.Unclear
+            ? StepRefusals.RestoredDump(Election, identity, tables)
+            : StepRefusals.SharedRow(Election, identity, tables, refusal);
+    }
+
+    /// <summary>The tables of other schemas may be the step's data, unless no migration has been applied.</summary>
+    private async Task<bool> IsDatabaseNewAsync(IMigrationStep step) =>
+        await step.Table!.FindTablesAsync(cancellationToken) switch
+        {
+            ApplicationTables.None => true,
+            ApplicationTables.OnlyInOtherSchemas => await IsHistoryEmptyAsync(step),
+            _ => false,
+        };
+
+    /// <summary>A context has its own history. For another service, any history may be that of its database.</summary>
+    private async Task<bool> IsHistoryEmptyAsync(IMigrationStep step)
+    {
+        var histories = job.Steps.OfType<IMigrationHistory>().ToList();
+        if (histories.Find(history => history.ContextType?.ToString() == step.VersionedName) is { } own)
+            histories = [own];
+
+        foreach (var history in histories)
+        {
+            if (!await history.IsEmptyAsync(cancellationToken))
+                return false;
+        }
+
+        return histories.Count > 0;
+    }
+
+    private async Task<InvalidOperationException> RefuseInDoubtAsync(IMigrationStep step)
+    {
+        var identity = _steps.IdentityOf(step);
+        if (!_steps.IsInDoubtByStore(step))
+            return StepRefusals.LostLease(Election, identity, await step.Table!.ReadAsync(cancellationToken));
+
+        // The run that caused the doubt could not write to the store without its lease.
+        await StoreAsync(stored.WithDoubt(identity));
+        return StepRefusals.LostLeaseWithoutTable(identity);
     }
 
     private async Task RecordAsync(IMigrationStep step)
     {
-        var found = steps.FindInDatabase(step);
-        var place = found == StepInDatabase.Unsupported ? Recorded.Nowhere : await TryAddAsync(step, true);
+        var found = _steps.FindInDatabase(step);
+        var place = found == StepInDatabase.Unsupported
+            ? Recorded.Nowhere
+            : await TryAddOutcomeAsync(step, StepOutcome.Succeeded);
         // The next start would obey the earlier row, so the run fails, and its retry only adds the new one.
         if (found == StepInDatabase.Owed && place != Recorded.InDatabase)
         {
             throw new InvalidOperationException(
-                $"The migration step {steps.IdentityOf(step)} has succeeded, but its row could not be added to " +
+                $"The migration step {_steps.IdentityOf(step)} has succeeded, but its row could not be added to " +
                 $"{StepTable.Name}. Until a retry of this process adds it, any other process runs the step again.");
         }
 
-        await StoreAsync(steps.Mark(step, place));
+        await StoreAsync(_steps.Mark(step, place));
     }
 
-    private async Task<Recorded> TryAddAsync(IMigrationStep step, bool hasSucceeded)
+    private async Task RecordDoubtAsync(IMigrationStep step)
     {
-        var identity = steps.IdentityOf(step);
+        var place = _steps.FindInDatabase(step) == StepInDatabase.Unsupported
+            ? Recorded.OnlyInStore
+            : await TryAddOutcomeAsync(step, StepOutcome.InDoubt);
+        _steps.OnDoubt(step, place);
+    }
+
+    private async Task<Recorded> TryAddOutcomeAsync(IMigrationStep step, StepOutcome outcome)
+    {
+        using var timeout = new CancellationTokenSource(OutcomeTimeout, term.Clock);
+        return await TryAddAsync(step, outcome, timeout.Token);
+    }
+
+    private async Task<Recorded> TryAddAsync(IMigrationStep step, StepOutcome outcome, CancellationToken token)
+    {
+        var identity = _steps.IdentityOf(step);
         try
         {
-            if (await step.Table!.TryAddAsync(new(identity, hasSucceeded), cancellationToken) is not { } refusal)
+            if (await step.Table!.TryAddAsync(new(identity, outcome), token) is not { } refusal)
                 return Recorded.InDatabase;
 
-            if (hasSucceeded && !steps.IsOnlyInStore(step))
+            if (outcome == StepOutcome.Succeeded && !_steps.IsOnlyInStore(step))
                 JobLog.StepOnlyInStore(term.Logger, Election, identity.ToString(), refusal);
 
             return Recorded.OnlyInStore;
@@ -147,11 +245,6 @@ internal sealed class VersionedRun(
             return Recorded.Nowhere;
         }
     }
-
-    private InvalidOperationException Refuse(VersionedStep step) => new(
-        $"The migration step {step} has succeeded, but its database has tables and no record of it, as after " +
-        "restoring an older dump. If the database has the step's changes, execute this statement in it. If it " +
-        $"lacks them, replace '1 FROM' with '0 FROM' first. {StepTable.DescribeInsert(Election, step)}");
 
     private async Task StoreAsync(StepRecords records)
     {

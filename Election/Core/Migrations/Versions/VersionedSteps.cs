@@ -13,8 +13,8 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
     private readonly OrderedDictionary<IMigrationStep, VersionedStep> _identities = StepIdentities.Of(steps);
     private readonly ConcurrentDictionary<IMigrationStep, StepInDatabase> _inDatabase = [];
 
-    /// <summary>The steps that this process has run, but could not record in their database yet.</summary>
-    private readonly ConcurrentDictionary<IMigrationStep, bool> _unrecorded = [];
+    /// <summary>The outcomes of this process's runs that their databases have not recorded yet.</summary>
+    private readonly ConcurrentDictionary<IMigrationStep, StepOutcome> _unrecorded = [];
     private readonly Lock _gate = new();
     private volatile StepRecords _known = StepRecords.None;
 
@@ -26,6 +26,10 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
 
     private IEnumerable<IGrouping<string, VersionedStep>> Services => _identities.Values.GroupBy(step => step.Service);
 
+    /// <summary>The steps whose doubt only this process knows, because their database was unavailable.</summary>
+    public IReadOnlyList<IMigrationStep> UnrecordedDoubts =>
+        [.. _identities.Keys.Where(step => _unrecorded.GetValueOrDefault(step) == StepOutcome.InDoubt)];
+
     public VersionedStep IdentityOf(IMigrationStep step) => _identities[step];
 
     /// <summary>What the step's database had about it when it was last read or written.</summary>
@@ -35,6 +39,8 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
 
     public bool IsOnlyInStore(IMigrationStep step) => _known.Find(_identities[step]) == StepInStore.StoreOnly;
 
+    public bool IsInDoubtByStore(IMigrationStep step) => _known.Find(_identities[step]) == StepInStore.InDoubt;
+
     /// <summary>Reads the database of one of <see cref="ByService"/>, and decides about its steps.</summary>
     public async Task<Dictionary<IMigrationStep, StepVerdict>> JudgeAsync(
         List<IMigrationStep> service, CancellationToken cancellationToken)
@@ -42,9 +48,7 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
         if (service[0].Table is not null)
             await ReadDatabaseAsync(service, cancellationToken);
 
-        return service.ToDictionary(step => step, step => _unrecorded.ContainsKey(step)
-            ? StepVerdict.Unrecorded
-            : StepRules.Decide(_known.Find(_identities[step]), FindInDatabase(step)));
+        return service.ToDictionary(step => step, Judge);
     }
 
     public void Remember(MigrationRecord record)
@@ -66,6 +70,8 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
     {
         foreach (var service in Services)
             StepIdentities.ThrowIfAmbiguous(service, _known);
+
+        StepIdentities.ThrowIfTypeMayHaveChanged(_identities.Values, _known);
     }
 
     /// <summary>Attributes the existing records to this build's steps, and returns the records to store.</summary>
@@ -92,9 +98,21 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
     public void OnSucceeded(IMigrationStep step)
     {
         if (FindInDatabase(step) != StepInDatabase.Unsupported)
-            _unrecorded[step] = true;
+            _unrecorded[step] = StepOutcome.Succeeded;
 
         Update(known => known.WithSuccess(_identities[step]));
+    }
+
+    /// <summary>Remembers that a step is in doubt, unless its database has recorded that.</summary>
+    public void OnDoubt(IMigrationStep step, Recorded place)
+    {
+        if (place == Recorded.Nowhere)
+            _unrecorded[step] = StepOutcome.InDoubt;
+        else
+            _unrecorded.TryRemove(step, out _);
+
+        if (place == Recorded.OnlyInStore)
+            Update(known => known.WithDoubt(_identities[step]));
     }
 
     /// <summary>Notes where a success is recorded, and returns the records to store.</summary>
@@ -106,32 +124,62 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
         return Update(known => known.WithMark(_identities[step], place));
     }
 
+    private StepVerdict Judge(IMigrationStep step)
+    {
+        if (_unrecorded.TryGetValue(step, out var outcome))
+            return outcome == StepOutcome.InDoubt ? StepVerdict.InDoubt : StepVerdict.Unrecorded;
+
+        return StepRules.Decide(_known.Find(_identities[step]), FindInDatabase(step));
+    }
+
     private async Task ReadDatabaseAsync(List<IMigrationStep> service, CancellationToken cancellationToken)
     {
-        IReadOnlyList<StepRow>? rows = null;
+        StepTables? tables = null;
         try
         {
-            rows = await service[0].Table!.ReadAsync(cancellationToken);
+            tables = await service[0].Table!.ReadAsync(cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested && service.TrueForAll(CountsWithoutDatabase))
         {
             // The service of a step that succeeded long ago may have lost its credentials.
         }
 
-        var recorded = StepRecords.From(rows ?? []);
-        var merged = Update(recorded.With);
+        // Another service of this build may have another schema, and its rows here may be another deployment's.
+        var others = Services.Select(other => other.Key).Except([service[0].VersionedName]).ToHashSet();
+        var rows = tables?.Own.All.Where(row => !others.Contains(row.Step.Service));
+        var known = Update(StepRecords.From(rows ?? []).With);
         foreach (var step in service)
-            _inDatabase[step] = rows is null ? StepInDatabase.Unsupported : Find(_identities[step]);
+            _inDatabase[step] = tables is null ? StepInDatabase.Unsupported : Find(_identities[step], tables, known);
+    }
 
-        StepInDatabase Find(VersionedStep step)
+    private static StepInDatabase Find(VersionedStep step, StepTables tables, StepRecords known)
+    {
+        var own = Find(step, tables.Own, known);
+        if (own != StepInDatabase.Absent || tables.Shared is not { } shared)
+            return own;
+
+        var inShared = Find(step, shared, StepRecords.From(shared.All).With(known));
+        return inShared is StepInDatabase.Succeeded or StepInDatabase.Inherited ? StepInDatabase.Shared : own;
+    }
+
+    private static StepInDatabase Find(VersionedStep step, StepRows rows, StepRecords known)
+    {
+        switch (rows.OutcomeOf(recorded => recorded.IsSame(step)))
         {
-            if (rows.LastOrDefault(row => row.Step.IsSame(step)) is { } own)
-                return own.HasSucceeded ? StepInDatabase.Succeeded : StepInDatabase.Owed;
-
-            // The step may have had no name, unless the store knows that its position was another step's.
-            var hasInherited = recorded.HasSucceeded(step) && merged.HasSucceeded(step);
-            return hasInherited ? StepInDatabase.Inherited : StepInDatabase.Absent;
+            case StepOutcome.Succeeded:
+                return StepInDatabase.Succeeded;
+            case StepOutcome.Owed:
+                return StepInDatabase.Owed;
+            case StepOutcome.InDoubt:
+                return StepInDatabase.InDoubt;
         }
+
+        // The step may have had no name, unless the store knows that its position was another step's.
+        if (StepRecords.From(rows.All).HasSucceeded(step) && known.HasSucceeded(step))
+            return StepInDatabase.Inherited;
+
+        var withoutName = rows.OutcomeOf((step with { Name = null }).Equals);
+        return withoutName == StepOutcome.InDoubt ? StepInDatabase.InDoubt : StepInDatabase.Absent;
     }
 
     private bool CountsWithoutDatabase(IMigrationStep step) =>

@@ -22,8 +22,9 @@ internal static partial class CronDialects
         if (CheckYearField(fields) is { } problem)
             return problem;
 
-        var cron = CronSyntax.Parse(expression);
-        return CheckWeekdays(fields, cron) ?? CheckDate(cron);
+        var withoutYear = CronSyntax.WithoutYear(expression);
+        var cron = CronSyntax.Parse(withoutYear);
+        return CheckWeekdays(withoutYear.Split(' '), hasYear: withoutYear != expression, cron) ?? CheckDate(cron);
     }
 
     /// <summary>Returns the alternatives if a valid expression restricts both day fields; otherwise null.</summary>
@@ -64,11 +65,12 @@ internal static partial class CronDialects
             $"is the second. Write '{NameWeekdays(fields[..^1], sunday: 1)}'.";
     }
 
-    /// <summary>A <c>?</c> is the mark of Quartz and AWS, which count weekdays from 1 for Sunday.</summary>
-    private static string? CheckWeekdays(string[] fields, CronExpression cron)
+    /// <summary>A <c>?</c> or a year is the mark of Quartz and AWS, which count weekdays from 1 for Sunday.</summary>
+    private static string? CheckWeekdays(string[] fields, bool hasYear, CronExpression cron)
     {
         var numbers = WeekdayNumber().Matches(fields[^1]);
-        var mayBeFromQuartz = fields.Contains("?") && numbers.Count > 0 && numbers.All(day => day.Value != "0");
+        var hasMark = hasYear || fields.Contains("?");
+        var mayBeFromQuartz = hasMark && numbers.Count > 0 && numbers.All(day => day.Value != "0");
         if (!mayBeFromQuartz)
             return null;
 

@@ -10,13 +10,17 @@ internal static partial class CronSyntax
     public static string Normalize(string expression) =>
         string.Join(' ', expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
+    /// <summary>Removes Quartz's seventh field from a normalized expression if it matches every year.</summary>
+    public static string WithoutYear(string expression) =>
+        expression.Split(' ') is [_, _, _, _, _, _, "*"] ? expression[..^2] : expression;
+
     /// <exception cref="CronFormatException">The normalized expression is invalid.</exception>
     public static CronExpression Parse(string expression)
     {
         var fields = expression.Split(' ');
         if (fields.Length == 7)
             throw new CronFormatException(
-                "It has seven fields. Quartz's seventh field, the year, is not supported; remove it.");
+                "It has seven fields. Quartz's seventh field, the year, must be * or omitted.");
         if (Hash().IsMatch(expression))
             throw new CronFormatException(
                 "H (a hashed value, as in Jenkins) is not supported; replace it with a number, " +

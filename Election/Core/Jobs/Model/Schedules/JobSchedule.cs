@@ -103,7 +103,7 @@ public sealed record JobSchedule
     /// </remarks>
     /// <param name="expression">
     /// Five fields: minute, hour, day of the month, month and day of the week. An optional sixth field at the start
-    /// specifies seconds.
+    /// specifies seconds. Quartz's seventh field, the year, is accepted and dropped if it is <c>*</c>.
     /// </param>
     /// <param name="timeZone">An IANA time zone ID, such as <c>Europe/Berlin</c>. The default is UTC.</param>
     /// <exception cref="ArgumentException">
@@ -122,7 +122,8 @@ public sealed record JobSchedule
                     $"The cron expression '{expression}' is refused. {problem}", nameof(expression));
             }
 
-            return new JobSchedule(new ZonedCron(normalized, TimeZoneInfo.FindSystemTimeZoneById(timeZone)));
+            var zone = TimeZoneInfo.FindSystemTimeZoneById(timeZone);
+            return new JobSchedule(new ZonedCron(CronSyntax.WithoutYear(normalized), zone));
         }
         catch (CronFormatException formatError)
         {

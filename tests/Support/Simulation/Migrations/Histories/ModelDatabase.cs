@@ -7,18 +7,27 @@ namespace AspireElection.Tests.Migrations.Histories;
 internal sealed class ModelDatabase(TrueTime time)
 {
     private readonly Dictionary<Change, long> _presentUntil = [];
+    private readonly List<StepRow> _rows = [];
 
     /// <summary>The probability that a step fails although it is not broken.</summary>
     public double FailureRate { get; set; }
 
-    public List<StepRow> Rows { get; } = [];
+    public IReadOnlyList<StepRow> Rows => _rows;
 
     public bool IsEmpty => !_presentUntil.Keys.Any(Has);
 
-    public bool HasRow(ModelStep step) => FindRow(step) is not null;
+    /// <summary>How often the database was replaced, or a row has demanded a step's run.</summary>
+    public int Demands { get; private set; }
 
-    public StepRow? FindRow(ModelStep step) => Rows.LastOrDefault(row =>
-        (row.Step.Service, row.Step.Name, row.Step.Version) == (step.VersionedName, step.GivenName, step.Version));
+    public StepOutcome? OutcomeOf(ModelStep step) => new StepRows(StepTable.Name, Rows).OutcomeOf(row =>
+        (row.Service, row.Name, row.Version) == (step.VersionedName, step.GivenName, step.Version));
+
+    public void Add(StepRow row)
+    {
+        _rows.Add(row);
+        if (row.Outcome == StepOutcome.Owed)
+            Demands++;
+    }
 
     public void Apply(Change change) => _presentUntil[change] = long.MaxValue;
 
@@ -30,7 +39,8 @@ internal sealed class ModelDatabase(TrueTime time)
     /// <summary>Replaces the database with an empty one.</summary>
     public void Replace()
     {
-        Rows.Clear();
+        _rows.Clear();
+        Demands++;
         foreach (var change in _presentUntil.Keys.Where(Has).ToList())
             _presentUntil[change] = time.Now;
     }

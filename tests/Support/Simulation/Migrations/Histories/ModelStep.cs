@@ -15,7 +15,7 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
 
     public string Name => $"step-{change.Step}";
 
-    public string Version => $"v{change.Version}";
+    public string Version { get; } = $"v{change.Version}.{rollout.Revisions.GetValueOrDefault(change)}";
 
     public string? VersionedName => change.Kind >= StepKind.Versioned ? $"{change.Kind}{ServiceType}" : null;
 
@@ -47,17 +47,19 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
         using var running = rollout.Safety.OnStepStarted(process, this, context.Leadership);
         var duration = rollout.Database.Has(change) ? QueryTime : change.Duration;
         await process.Host.Clock.PauseAsync(duration, change.IsCancelable ? cancellationToken : default);
-        if (change.IsCancelable && cancellationToken.IsCancellationRequested)
-        {
-            // Some steps return when they are canceled, which must not count as their success.
-            if (change.Step % 2 == 0)
-                return;
-
+        var isInterrupted = change.IsCancelable && cancellationToken.IsCancellationRequested;
+        // Some steps return when they are canceled, which must not count as their success.
+        if (isInterrupted && change.Step % 2 != 0)
             throw new OperationCanceledException(cancellationToken);
-        }
 
-        if (change.IsBroken || random.NextBool(rollout.Database.FailureRate))
+        if (!isInterrupted && (change.IsBroken || random.NextBool(rollout.Database.FailureRate)))
             throw new InvalidOperationException($"The database rejected {change}.");
+
+        if (VersionedName is not null && cancellationToken.IsCancellationRequested && !context.Leadership.IsTrusted)
+            rollout.Safety.OnReturnedWithoutLease(this);
+
+        if (isInterrupted)
+            return;
 
         rollout.Note($"{process} has applied {change}");
         rollout.Database.Apply(change);

@@ -7,30 +7,35 @@ internal sealed class ModelTable(Rollout rollout, RolloutProcess process) : ISte
 {
     private ModelDatabase Database => rollout.Database;
 
-    public async Task<IReadOnlyList<StepRow>?> ReadAsync(CancellationToken cancellationToken)
+    public async Task<StepTables?> ReadAsync(CancellationToken cancellationToken)
     {
         await Task.Delay(ModelStep.QueryTime, process.Host.Clock, cancellationToken);
-        return [.. Database.Rows];
+        return new(new(StepTable.Name, [.. Database.Rows]));
     }
 
-    public Task<bool> IsDatabaseEmptyAsync(CancellationToken cancellationToken) => Task.FromResult(Database.IsEmpty);
+    public Task<ApplicationTables> FindTablesAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(Database.IsEmpty ? ApplicationTables.None : ApplicationTables.InStepSchema);
 
     public Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken)
     {
-        if (row is null)
-            rollout.After(1, Decide);
-        else
-            Database.Rows.Add(row);
+        if (row is not null)
+            Database.Add(row);
+
+        // A database that is replaced during a run ends up with tables, but without the earlier rows.
+        if (row is null or { Outcome: StepOutcome.InDoubt })
+            rollout.After(1, () => Decide(row?.Outcome));
 
         return Task.FromResult<string?>(null);
     }
 
-    /// <summary>A database that is replaced during a run ends up with tables, but without the earlier rows.</summary>
-    private void Decide()
+    /// <summary>Decides about the steps that are in doubt or, for null, have no row.</summary>
+    private void Decide(StepOutcome? found)
     {
         rollout.Note($"the operator decides about the steps of {process}");
-        var steps = process.Candidate.Work.Workload.Migrator!.VersionedSteps;
-        foreach (var step in process.Steps.Where(step => step.Table is not null && !Database.HasRow(step)))
-            Database.Rows.Add(new(steps.IdentityOf(step), Database.Has(step.Change)));
+        foreach (var step in process.Steps.Where(step => step.Table is not null && Database.OutcomeOf(step) == found))
+        {
+            var outcome = Database.Has(step.Change) ? StepOutcome.Succeeded : StepOutcome.Owed;
+            Database.Add(new(process.IdentityOf(step), outcome));
+        }
     }
 }

@@ -8,7 +8,7 @@ internal static class Promises
     public const string AttemptsDoNotOverlap = nameof(AttemptsDoNotOverlap);
     public const string PassiveNodesDoNotMigrate = nameof(PassiveNodesDoNotMigrate);
     public const string VersionedStepsRunOnce = nameof(VersionedStepsRunOnce);
-    public const string RunAgainRepeatsAll = nameof(RunAgainRepeatsAll);
+    public const string RunAgainRunsSteps = nameof(RunAgainRunsSteps);
     public const string EveryWaitReturns = nameof(EveryWaitReturns);
     public const string WorkResumes = nameof(WorkResumes);
     public const string ShutdownEnds = nameof(ShutdownEnds);

@@ -11,10 +11,20 @@ internal sealed class Recovery(Rollout rollout)
 
     private const double CheckInterval = 0.1;
 
+    /// <summary>Whether an operator's deployment has replaced the processes that were being checked.</summary>
+    private bool _isSuperseded;
+
     /// <summary>The active candidates whose steps succeed.</summary>
     private List<RolloutProcess> Capable => rollout.Alive.FindAll(p => p.IsActive && !p.Build.IsBroken);
 
     public void Check()
+    {
+        CheckProcesses();
+        if (_isSuperseded)
+            new Recovery(rollout).Check();
+    }
+
+    private void CheckProcesses()
     {
         Require(Promises.ShutdownEnds, FindStopping, holdsFor: CheckInterval);
         Require(Promises.EveryWaitReturns, () => FindWaiting(Capable));
@@ -25,7 +35,7 @@ internal sealed class Recovery(Rollout rollout)
         foreach (var candidate in Capable.DistinctBy(process => process.Build))
         {
             var replicas = rollout.Alive.FindAll(process => process.Build == candidate.Build);
-            if (FindWaiting(replicas) is not null && NeedsOperator(candidate.Build))
+            if (!_isSuperseded && FindWaiting(replicas) is not null && NeedsOperator(candidate.Build))
                 candidate.RunAgain();
 
             Require(Promises.EveryWaitReturns, () => FindWaiting(replicas));
@@ -71,9 +81,10 @@ internal sealed class Recovery(Rollout rollout)
     {
         var deadline = rollout.Now + rollout.Ticks(Limit);
         var lastProblemAt = rollout.Now;
-        while (rollout.Now <= lastProblemAt + rollout.Ticks(holdsFor))
+        while (!_isSuperseded && rollout.Now <= lastProblemAt + rollout.Ticks(holdsFor))
         {
             rollout.Run(CheckInterval);
+            _isSuperseded = rollout.TryReviseRefusedStep();
             if (findProblem() is not { } problem)
                 continue;
 

@@ -45,6 +45,9 @@ internal sealed class Rollout : IDisposable
 
     public int Partitions { get; }
 
+    /// <summary>How often an operator has given a change a new version.</summary>
+    public Dictionary<Change, int> Revisions { get; } = [];
+
     public List<RolloutProcess> Alive => _processes.FindAll(process => process.Host.IsAlive);
 
     public long Now => History.Time.Now;
@@ -64,6 +67,21 @@ internal sealed class Rollout : IDisposable
         Deployed[node.Index] = build;
         node.Leave();
         StartWhenStopped(node);
+    }
+
+    /// <summary>Deploys a new version of a step that only the store records, if it is refused as in doubt.</summary>
+    public bool TryReviseRefusedStep()
+    {
+        var refused = Alive.Select(process => process.FindRefusedStep()).FirstOrDefault(step => step is not null);
+        if (refused is null || History.Nodes.Any(node => node.IsLeaving))
+            return false;
+
+        Note($"the operator changes the version of {refused.Change}");
+        Revisions[refused.Change] = Revisions.GetValueOrDefault(refused.Change) + 1;
+        foreach (var process in Alive.Where(process => process.Build.Changes.Contains(refused.Change)))
+            Deploy(History.Nodes[process.Host.Node], Deployed[process.Host.Node]);
+
+        return true;
     }
 
     /// <summary>Throws with the last events if a promise is violated.</summary>

@@ -54,11 +54,17 @@ internal sealed class RolloutProcess
     /// <summary>Whether the last step succeeded after the lease had ended, too late to record the success.</summary>
     public bool HasFinishedWithoutLease { get; set; }
 
-    public bool HasRequestedRun { get; private set; }
-
     public Dictionary<Change, long> LastSuccessStartedAt { get; } = [];
 
     private bool IsStopping => !Host.IsAlive || _rollout.History.Nodes[Host.Node].IsLeaving;
+
+    private Migrator Migrator => Candidate.Work.Workload.Migrator!;
+
+    public VersionedStep IdentityOf(ModelStep step) => Migrator.VersionedSteps.IdentityOf(step);
+
+    /// <summary>Returns the step for which the last error demands a new version, or null.</summary>
+    public ModelStep? FindRefusedStep() => Steps.FirstOrDefault(step => step.VersionedName is not null &&
+        Migrator.LastError == StepRefusals.LostLeaseWithoutTable(IdentityOf(step)).Message);
 
     public bool IsActiveSince(long time) => IsActive && _leftStandbyAt < time;
 
@@ -96,7 +102,6 @@ internal sealed class RolloutProcess
 
         _rollout.Note($"{this} receives Run again");
         var requestedAt = _rollout.Now;
-        HasRequestedRun = true;
         await Candidate.RunJobAsync(MigrationJob.JobName);
         if (await TryWaitAsync(CancellationToken.None))
             _rollout.Safety.OnRequestServed(this, requestedAt);

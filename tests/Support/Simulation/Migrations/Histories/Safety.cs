@@ -1,10 +1,15 @@
+using AspireElection.Migrations;
+
 namespace AspireElection.Tests.Migrations.Histories;
 
 /// <summary>Checks what must hold during any faults, whenever a step or work starts or a wait returns.</summary>
 internal sealed class Safety(Rollout rollout)
 {
     private readonly List<RunningStep> _running = [];
-    private readonly HashSet<Change> _reliedOn = [];
+    private readonly HashSet<(Change Change, string Version)> _reliedOn = [];
+
+    /// <summary>The steps that are in doubt, each with the <see cref="ModelDatabase.Demands"/> of that time.</summary>
+    private readonly Dictionary<ModelStep, int> _doubts = [];
 
     /// <summary>The step counts as running until the result is disposed.</summary>
     public IDisposable OnStepStarted(RolloutProcess process, ModelStep started, Leadership lease)
@@ -18,24 +23,30 @@ internal sealed class Safety(Rollout rollout)
         if (process.PassiveSince < step.LeasedAt - TimeSpan.TicksPerMillisecond)
             rollout.History.Fail(Promises.PassiveNodesDoNotMigrate, $"{process} started {change}");
 
-        var mayRepeat = process.HasRequestedRun || !step.HoldsLease || rollout.History.StateLosses.Count > 0;
-        if (change.Kind == StepKind.Versioned && _reliedOn.Contains(change) && !mayRepeat)
+        var mayRepeat = !step.HoldsLease || rollout.History.StateLosses.Count > 0;
+        if (change.Kind == StepKind.Versioned && _reliedOn.Contains((change, started.Version)) && !mayRepeat)
             rollout.History.Fail(Promises.VersionedStepsRunOnce, $"{process} repeated {change}");
 
         // The database's record holds even if the store has lost its own, unless the lease was lost with it.
-        var isRecorded = rollout.Database.FindRow(started) is { HasSucceeded: true };
-        if (isRecorded && !process.HasRequestedRun && step.HoldsLease && !MayOverlap(step, step))
+        var isRecorded = rollout.Database.OutcomeOf(started) == StepOutcome.Succeeded;
+        if (isRecorded && step.HoldsLease && !MayOverlap(step, step))
             rollout.History.Fail(Promises.VersionedStepsRunOnce, $"{process} repeated the recorded {change}");
+
+        var isInDoubt = _doubts.Remove(started, out var demands);
+        if (isInDoubt && (change.Kind == StepKind.Versioned || demands == rollout.Database.Demands))
+            rollout.History.Fail(Promises.VersionedStepsRunOnce, $"{process} repeated the doubtful {change}");
 
         _running.Add(step);
         return new Undo(() => _running.Remove(step));
     }
 
+    public void OnReturnedWithoutLease(ModelStep step) => _doubts[step] = rollout.Database.Demands;
+
     public void OnSchemaUsed(RolloutProcess process, string user)
     {
+        _reliedOn.UnionWith(process.Steps.Select(step => (step.Change, step.Version)));
         foreach (var change in process.Build.Changes)
         {
-            _reliedOn.Add(change);
             if (!rollout.Database.HadSince(change, 0))
                 rollout.History.Fail(Promises.MigrationsComeFirst, $"{user} on {process} did not wait for {change}");
         }
@@ -62,10 +73,10 @@ internal sealed class Safety(Rollout rollout)
         if (!process.IsActiveSince(requestedAt))
             return;
 
-        foreach (var change in process.Build.Changes)
+        foreach (var change in process.Build.Changes.Where(change => change.Kind < StepKind.Versioned))
         {
             if (process.LastSuccessStartedAt.GetValueOrDefault(change, -1) < requestedAt)
-                rollout.History.Fail(Promises.RunAgainRepeatsAll, $"{process} did not repeat {change}");
+                rollout.History.Fail(Promises.RunAgainRunsSteps, $"{process} did not repeat {change}");
         }
     }
 
