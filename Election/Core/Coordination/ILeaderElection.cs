@@ -208,7 +208,7 @@ public partial interface ILeaderElection
     /// The call returns when the request is stored, and the leader starts the run within
     /// <see cref="ElectionOptions.RetryPeriod"/>, or after the current run. Requests that wait together are served by
     /// one run. A hosted service that is waiting to restart starts immediately. The job <c>migrations</c> runs on this
-    /// node, and its request is not stored.
+    /// node, and its request is not stored. It skips the steps whose version has succeeded.
     /// </para>
     /// <para>
     /// If the latest occurrence is unfinished, or a run waits for another attempt, the request continues that run with

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace AspireElection.Migrations;
 
-/// <summary>Reads the schema of an EF Core context. Like <see cref="ClientConnection"/>, it needs no reference.</summary>
+/// <summary>Reads the schema of an EF Core context by reflection, as <see cref="ClientConnection"/> does.</summary>
 internal static class ContextSchema
 {
     private const string Ef = "Microsoft.EntityFrameworkCore";

@@ -111,7 +111,8 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
     }
 
     /// <summary>Throws unless the step has finished. One that returns after its cancellation may not have.</summary>
-    private async Task RunStepAsync(IMigrationStep step, VersionedRun versions, TermContext term, Func<double, Task> report)
+    private async Task RunStepAsync(
+        IMigrationStep step, VersionedRun versions, TermContext term, Func<double, Task> report)
     {
         var token = _cancellation.Token;
         // A step with a version must not be repeated, so a planned stop lets it finish.

@@ -11,7 +11,7 @@ namespace AspireElection.Migrations;
 internal sealed class VersionedRun(
     MigrationJob job, TermContext term, StepRecords stored, CancellationToken cancellationToken)
 {
-    /// <summary>The outcome of a step is recorded even if the run is canceled, because it cannot be recovered.</summary>
+    /// <summary>A step's outcome is recorded even if the run is canceled, because no other node knows it.</summary>
     private static readonly TimeSpan OutcomeTimeout = TimeSpan.FromSeconds(30);
 
     private readonly VersionedSteps _steps = job.VersionedSteps;
