@@ -45,6 +45,9 @@ internal sealed class JobList(ElectionContext context, Workload workload)
 
         var recorded = records.Where(each => each.State is not null).Select(each => (each.Partition, each.State!));
         var state = Combine(map, [.. recorded], records.Count(each => !each.Partition.IsRemoved), isService);
+        if (state.Status == LeaderJobStatus.Done && !await HaveAllSucceededAsync(map, own, cancellationToken))
+            state = state with { Status = LeaderJobStatus.Waiting };
+
         // The recorded schedule of a partition has its key's time zone.
         var usesOwnSchedule = own is not null && (state.Schedule.Length == 0 || map.HasTimeZones);
         state = state with { Schedule = usesOwnSchedule ? own!.ScheduleText : map.DescribeSchedule(state.Schedule) };
@@ -56,6 +59,30 @@ internal sealed class JobList(ElectionContext context, Workload workload)
             state = state with { State = "removed: no running node has this partitioned work", NextRun = null };
 
         return state.WithControl(commands.PauseOf(name)?.IsPaused == true, isDisabled);
+    }
+
+    /// <summary>Whether each partition of a run-once job has this build's version, which no sample shows.</summary>
+    private static async Task<bool> HaveAllSucceededAsync(
+        PartitionMap map, WorkDefinition? own, CancellationToken cancellationToken)
+    {
+        var all = await map.ReadAsync([.. map.Partitions], needsHistory: false, cancellationToken);
+        // A build without the job expects the versions of all owners.
+        List<string> versions = own?.Schedule?.Version is { } version
+            ? [version]
+            : [.. all.Select(each => each.State?.View.Record.State?.Plan?.Version).OfType<string>().Distinct()];
+        // Without its history, a record shows only the version that has succeeded last.
+        var unclear = all.Where(each => !HasSucceeded(each.State)).Select(each => each.Partition);
+        foreach (var round in unclear.Chunk(SampleSize))
+        {
+            var whole = await map.ReadAsync([.. round], needsHistory: true, cancellationToken);
+            if (!whole.TrueForAll(each => HasSucceeded(each.State)))
+                return false;
+        }
+
+        return true;
+
+        bool HasSucceeded(JobState? state) =>
+            state is not null && versions.TrueForAll(state.View.Record.Versions.Contains);
     }
 
     /// <summary>A service's record is current only after a failure.</summary>

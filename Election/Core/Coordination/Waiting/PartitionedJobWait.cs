@@ -13,6 +13,9 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
     private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
     private readonly PartitionRecords _records = new(node.Store, node.Election, job.Name, node.Context.Clock);
     private readonly Dictionary<string, ObservedJob> _lastObserved = [];
+
+    /// <summary>The unfinished partitions whose owner's build has another version, with that version.</summary>
+    private readonly Dictionary<string, string> _otherVersions = [];
     private Queue<string>? _pending;
     private string? _keyError;
     private string? _advice;
@@ -21,6 +24,9 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
     private ElectionContext Context => node.Context;
 
     private bool IsLedByTest => StoreCapabilities.Of(node.Store).IsLedByTest;
+
+    /// <summary>This build's version of a run-once job, or null for another schedule.</summary>
+    private string? Version => job.Work.Schedule!.Version;
 
     private string Subject => $"job '{job.Name}' of election '{node.Election}'";
 
@@ -110,19 +116,33 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
             foreach (var (key, record) in keys.Zip(records))
             {
                 pending.Dequeue();
+                _otherVersions.Remove(key);
                 if (HasFinished(key, new(record, commandsFor(key)), hasCommands: commands != JobCommands.None))
                     continue;
 
                 // The next poll begins with other partitions, so that one which hangs hides no failure.
                 pending.Enqueue(key);
+                if (FindOtherVersion(record) is { } version)
+                    _otherVersions[key] = version;
+
                 reason = "not all of its partitions have succeeded yet";
                 var status = record.Control.IsKeyPaused ? "its key is paused" : WaitLog.StatusOf(record.State);
                 _advice = $"Partition '{UntrustedText.Line(key)}' is one of them: {status}";
             }
         }
 
-        return reason;
+        if (pending.FirstOrDefault(_otherVersions.ContainsKey) is not { } foreign)
+            return reason;
+
+        _advice = $"Partition '{UntrustedText.Line(foreign)}' is one of them. It runs this build's version only " +
+            "after those replicas have stopped, so a rolling update must not depend on this wait";
+        return "some of its partitions are owned by another build, which has version " +
+            $"'{UntrustedText.Line(_otherVersions[foreign])}' instead of '{Version}'";
     }
+
+    /// <summary>Each owner records its version with the partition's plan.</summary>
+    private string? FindOtherVersion(JobRecord record) =>
+        Version is not null && record.State?.Plan?.Version is { } version && version != Version ? version : null;
 
     /// <exception cref="InvalidOperationException">A requested run has ended without a success.</exception>
     private bool HasFinished(string key, ObservedJob observed, bool hasCommands)
@@ -131,8 +151,9 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
         var record = observed.Record;
         var hasKeyRequest = requests.ByKey.TryGetValue(key, out var keyRequest);
         var request = requests.ForJob?.AppliesTo(key, existed: true) == true ? requests.ForJob.Id : 0;
+        var isSkipped = record.IsSkipped && FindOtherVersion(record) is null;
         if (!hasKeyRequest && request == 0)
-            return record.IsSkipped || observed.HasSucceeded(job.Work.Schedule!);
+            return isSkipped || observed.HasSucceeded(job.Work.Schedule!);
 
         List<string?> outcomes = [];
         if (hasKeyRequest)
@@ -150,6 +171,19 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
 
         if (outcomes.Find(outcome => outcome != PastRun.Done) is { } end && !record.IsSkipped)
             throw new InvalidOperationException(DescribeEnd(key, end, record));
+
+        if (Version is null || isSkipped)
+            return true;
+
+        // Another build has served the request, and this build's version runs when one of its nodes owns the key.
+        if (!record.Versions.Contains(Version))
+            return false;
+
+        if (record.State?.DoneVersion is { } served && served != Version)
+        {
+            var outcome = $"served by a build with version '{UntrustedText.Line(served)}'";
+            throw new InvalidOperationException(DescribeEnd(key, outcome, record));
+        }
 
         return true;
     }

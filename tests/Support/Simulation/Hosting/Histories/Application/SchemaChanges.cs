@@ -55,6 +55,10 @@ internal sealed class SchemaChanges(HostProcess process, ModelDatabase database,
 
         if (process.IsAlive)
             database.Apply(change);
+
+        // A versioned step that returned without its lease would need the operator of the histories of migrations.
+        if (change.Kind == StepKind.Versioned)
+            cancellationToken.ThrowIfCancellationRequested();
     }
 
     /// <summary>Imitates SQL files, EF Core migrations, or a function without a version.</summary>
