@@ -15,6 +15,7 @@ public abstract class StepTableFacts(SqlDatabase database) : IAsyncLifetime
     private const string Table = "election_migration_steps";
 
     private bool _isSchemaBroken;
+    private string? _duringFirstStep;
 
     private InProcessStore Store { get; set; } = new();
 
@@ -132,6 +133,19 @@ public abstract class StepTableFacts(SqlDatabase database) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_doubt_that_is_recorded_before_the_steps_turn_in_a_run_prevents_the_step()
+    {
+        await StartAsync();
+        await database.QueryAsync($"DELETE FROM {Table}");
+        await LoseStoreAsync();
+        _duringFirstStep =
+            $"INSERT INTO {Table} VALUES ('shop', 1, '{typeof(DbConnection)}', 0, 'it''s in cents', '1', 2)";
+
+        Assert.Contains("may or may not have finished", await FailAsync(), StringComparison.Ordinal);
+        Assert.Equal(500, await ReadPriceAsync());
+    }
+
+    [Fact]
     public async Task A_doubt_that_is_recorded_after_the_successor_has_finished_the_step_refuses_nothing()
     {
         await using var replica = await LoseLeaseAsync(() => StartAsync());
@@ -212,6 +226,9 @@ public abstract class StepTableFacts(SqlDatabase database) : IAsyncLifetime
         await database.QueryAsync("CREATE TABLE IF NOT EXISTS prices (amount int)");
         if (await database.CountAsync("prices") == 0)
             await database.QueryAsync("INSERT INTO prices VALUES (5)");
+
+        if (_duringFirstStep is not null)
+            await database.QueryAsync(_duringFirstStep);
 
         if (_isSchemaBroken)
             throw new InvalidOperationException("A later statement has failed.");

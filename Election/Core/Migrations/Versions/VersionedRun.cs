@@ -60,14 +60,15 @@ internal sealed class VersionedRun(
             await JudgeAsync(service);
             await ResolveDoubtsAsync();
         }
-        else if (verdict == StepVerdict.Pending && step.Table is not null)
+        else if (verdict == StepVerdict.Pending && _steps.FindInDatabase(step) != StepInDatabase.Unsupported)
         {
             // A node that has lost the lease may have recorded its outcome since this run began.
-            var current = (await _steps.JudgeAsync(service, cancellationToken))[step];
-            if (current == StepVerdict.InDoubt)
+            await _steps.ReadDatabaseAsync(service, cancellationToken);
+            var found = _steps.FindInDatabase(step);
+            if (found == StepInDatabase.InDoubt)
                 throw await RefuseInDoubtAsync(step);
 
-            if (_steps.FindInDatabase(step) == StepInDatabase.Succeeded)
+            if (found == StepInDatabase.Succeeded)
                 _verdicts[step] = StepVerdict.Done;
         }
 

@@ -45,10 +45,30 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
     public async Task<Dictionary<IMigrationStep, StepVerdict>> JudgeAsync(
         List<IMigrationStep> service, CancellationToken cancellationToken)
     {
-        if (service[0].Table is not null)
-            await ReadDatabaseAsync(service, cancellationToken);
+        try
+        {
+            if (service[0].Table is not null)
+                await ReadDatabaseAsync(service, cancellationToken);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested && service.TrueForAll(CountsWithoutDatabase))
+        {
+            // The service of a step that succeeded long ago may have lost its credentials.
+            service.ForEach(step => _inDatabase[step] = StepInDatabase.Unsupported);
+        }
 
         return service.ToDictionary(step => step, Judge);
+    }
+
+    /// <summary>Updates <see cref="FindInDatabase"/> for one of <see cref="ByService"/> that has a table.</summary>
+    public async Task ReadDatabaseAsync(List<IMigrationStep> service, CancellationToken cancellationToken)
+    {
+        var tables = await service[0].Table!.ReadAsync(cancellationToken);
+        // Another service of this build may have another schema, and its rows here may be another deployment's.
+        var others = Services.Select(other => other.Key).Except([service[0].VersionedName]).ToHashSet();
+        var rows = tables?.Own.All.Where(row => !others.Contains(row.Step.Service));
+        var known = Update(StepRecords.From(rows ?? []).With);
+        foreach (var step in service)
+            _inDatabase[step] = tables is null ? StepInDatabase.Unsupported : Find(_identities[step], tables, known);
     }
 
     public void Remember(MigrationRecord record)
@@ -130,26 +150,6 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
             return outcome == StepOutcome.InDoubt ? StepVerdict.InDoubt : StepVerdict.Unrecorded;
 
         return StepRules.Decide(_known.Find(_identities[step]), FindInDatabase(step));
-    }
-
-    private async Task ReadDatabaseAsync(List<IMigrationStep> service, CancellationToken cancellationToken)
-    {
-        StepTables? tables = null;
-        try
-        {
-            tables = await service[0].Table!.ReadAsync(cancellationToken);
-        }
-        catch (Exception) when (!cancellationToken.IsCancellationRequested && service.TrueForAll(CountsWithoutDatabase))
-        {
-            // The service of a step that succeeded long ago may have lost its credentials.
-        }
-
-        // Another service of this build may have another schema, and its rows here may be another deployment's.
-        var others = Services.Select(other => other.Key).Except([service[0].VersionedName]).ToHashSet();
-        var rows = tables?.Own.All.Where(row => !others.Contains(row.Step.Service));
-        var known = Update(StepRecords.From(rows ?? []).With);
-        foreach (var step in service)
-            _inDatabase[step] = tables is null ? StepInDatabase.Unsupported : Find(_identities[step], tables, known);
     }
 
     private static StepInDatabase Find(VersionedStep step, StepTables tables, StepRecords known)
