@@ -196,6 +196,10 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         Work.WaitAsync(job, cancellationToken);
 
     /// <inheritdoc/>
+    public Task EnsureMigratedAsync(string key, CancellationToken cancellationToken = default) =>
+        Work.EnsureMigratedAsync(key, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken = default) =>
         Work.Operator.Jobs.GetJobsAsync(cancellationToken);
 

@@ -16,6 +16,9 @@ internal sealed record Workload(
     /// <summary>Null unless the candidate belongs to a host and has work.</summary>
     public JobMonitor? Monitor { get; init; }
 
+    /// <inheritdoc cref="WorkContext.Tenants"/>
+    public TenantMigrations? Tenants => Context?.Tenants;
+
     /// <summary>The migrations, followed by the leader's jobs and services.</summary>
     public IReadOnlyList<WorkSlot> Slots { get; } = ListSlots(Migrator, Leader);
 

@@ -28,6 +28,9 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own)
     /// <summary>The successes of versioned steps that their runs have recorded.</summary>
     public StepRecords OwnSteps { get; private init; } = StepRecords.None;
 
+    /// <summary>The turns of tenant steps that have begun. See <see cref="TenantTurn"/>.</summary>
+    public IReadOnlyList<string> TenantTurns { get; private init; } = [];
+
     /// <summary>The term of the last run that began under the migration lease, or 0.</summary>
     public long LastTerm => Own.State?.LastTerm ?? 0;
 
@@ -93,6 +96,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own)
         {
             MainSteps = StepRecords.From(main),
             OwnSteps = own is null ? StepRecords.None : StepRecords.From(own),
+            TenantTurns = JobRecord.ParseVersions(own?.GetValueOrDefault(TenantTurn.Key)),
             IsComplete = own is not null,
         };
 }

@@ -60,6 +60,8 @@ internal sealed partial class Migrator
 
     public string Version => _job.Version;
 
+    public IReadOnlyList<IMigrationStep> Steps => _job.Steps;
+
     public VersionedSteps VersionedSteps => _job.VersionedSteps;
 
     /// <summary>Completes when <see cref="MigrationDecision.StartsWork"/> has held.</summary>

@@ -25,18 +25,18 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
     /// <exception cref="InvalidOperationException">Neither the context nor a factory for it is registered.</exception>
     /// <inheritdoc cref="Providers.GetConnection" path="/exception"/>
     public static ContextScope Create<TContext>(IServiceProvider services, string election)
-        where TContext : DbContext
-    {
-        try
-        {
-            return Resolve<TContext>(services, election);
-        }
-        catch (Exception exception) when (IsFromConnectionStringParser(exception))
-        {
-            // The error can also come from the disposal, because a pool resets the context that it takes back.
-            throw Providers.ConcealParseError(exception);
-        }
-    }
+        where TContext : DbContext =>
+        Create(services, scoped => scoped.GetService<TContext>(), scoped =>
+            scoped.GetService<IDbContextFactory<TContext>>()?.CreateDbContext()
+            ?? throw new InvalidOperationException(
+                $"Election '{election}': the host has no {typeof(TContext).Name}; register it with " +
+                "AddDbContext, AddDbContextPool or AddDbContextFactory."));
+
+    /// <summary>Calls the application's function, whose context is disposed with the result.</summary>
+    /// <inheritdoc cref="Providers.GetConnection" path="/exception"/>
+    public static ContextScope Create(IServiceProvider services, Func<IServiceProvider, DbContext> create) =>
+        Create(services, resolve: _ => null, scoped =>
+            create(scoped) ?? throw new InvalidOperationException("The function for the context returned null."));
 
     /// <summary>Whether the context is a singleton, or all of its instances were given one connection.</summary>
     /// <inheritdoc cref="Providers.GetConnection" path="/exception"/>
@@ -65,21 +65,30 @@ internal sealed class ContextScope : IDisposable, IAsyncDisposable
         }
     }
 
-    private static ContextScope Resolve<TContext>(IServiceProvider services, string election)
-        where TContext : DbContext
+    private static ContextScope Create(
+        IServiceProvider services, Func<IServiceProvider, DbContext?> resolve, Func<IServiceProvider, DbContext> create)
     {
-        var result = new ContextScope(services.CreateAsyncScope(), () => Create<TContext>(services, election));
+        try
+        {
+            return Resolve(services, resolve, create);
+        }
+        catch (Exception exception) when (IsFromConnectionStringParser(exception))
+        {
+            // The error can also come from the disposal, because a pool resets the context that it takes back.
+            throw Providers.ConcealParseError(exception);
+        }
+    }
+
+    private static ContextScope Resolve(
+        IServiceProvider services, Func<IServiceProvider, DbContext?> resolve, Func<IServiceProvider, DbContext> create)
+    {
+        var result = new ContextScope(services.CreateAsyncScope(), () => Create(services, resolve, create));
         try
         {
             var scoped = result._scope.ServiceProvider;
-            result._resolved = scoped.GetService<TContext>();
+            result._resolved = resolve(scoped);
             if (result._resolved is null)
-            {
-                result._created = scoped.GetService<IDbContextFactory<TContext>>()?.CreateDbContext()
-                    ?? throw new InvalidOperationException(
-                        $"Election '{election}': the host has no {typeof(TContext).Name}; register it with " +
-                        "AddDbContext, AddDbContextPool or AddDbContextFactory.");
-            }
+                result._created = create(scoped);
 
             // Npgsql parses the connection string when it builds a data source, at the first use of any service.
             _ = result.Context.GetInfrastructure();

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AspireElection.Stores.Sql;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -68,8 +69,23 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
         // A new database has no data to damage, and must accept the migrations that others have already applied.
         if (applied.Count > 0)
             pending.ForEach(PartialCommitCheck.ThrowIfSqlMayRepeat);
+        else
+            await TryCreateSchemaAsync(cancellationToken);
 
         return pending;
+    }
+
+    /// <summary>EF Core creates a missing database, but not the schema that the search path names.</summary>
+    private async Task TryCreateSchemaAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await QueryAsync($"DO $$ BEGIN {PostgresScripts.CreateCurrentSchema}END $$", cancellationToken);
+        }
+        catch (DbException refused) when (refused.SqlState is not null)
+        {
+            // The migrations may name their schemas, and otherwise EF Core reports that none is selected.
+        }
     }
 
     private async Task<PostgresMigrationTransactions> ConfigureAsync(

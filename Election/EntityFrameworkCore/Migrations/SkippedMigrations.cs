@@ -38,7 +38,7 @@ internal static class SkippedMigrations
     }
 
     /// <summary>Like EF Core, this ignores a type whose dependency is not deployed.</summary>
-    private static IEnumerable<Type> LoadTypes(Assembly assembly)
+    public static IEnumerable<Type> LoadTypes(Assembly assembly)
     {
         try
         {

@@ -33,9 +33,9 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         _ => WorkKind.ScheduledJob,
     };
 
-    private static WorkFacts OfMigrations(Migrator migrator)
+    private WorkFacts OfMigrations(Migrator migrator)
     {
-        var error = migrator.Failure;
+        var error = migrator.Failure ?? Workload.Tenants?.Failure;
         var lease = new LeaseFacts
         {
             Signals = migrator.Slot.Signals,

@@ -231,7 +231,7 @@ public static partial class PartitionElectionExtensions
         where TJob : class, ILeaderJob =>
         Add(builder, ScopedJob.OfClass<TJob>, count, keys, configure);
 
-    private static KeyFunction WithoutTimes(Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys)
+    internal static KeyFunction WithoutTimes(Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys)
     {
         ArgumentNullException.ThrowIfNull(keys);
         return async (services, token) => (await keys(services, token))?.Select(key => new PartitionKey(key))!;

@@ -100,18 +100,10 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
             };
         }
 
-        return new PartitionDefinition(
-            work, registration.Count ?? 0, registration.ListKeys is null ? null : ListAsync, registration.Options)
+        var listKeys = registration.ListKeys is { } source ? KeySource.InScope(services, source) : null;
+        return new PartitionDefinition(work, registration.Count ?? 0, listKeys, registration.Options)
         {
             MaxKeys = (int)(_capabilities.MaxPartitions - FixedCount),
         };
-
-        async Task<IEnumerable<PartitionKey>> ListAsync(CancellationToken cancellationToken)
-        {
-            await using var scope = scopes.CreateAsyncScope();
-            // The result may be a query, which has to run before its scope is disposed.
-            var keys = await registration.ListKeys(scope.ServiceProvider, cancellationToken);
-            return keys?.Take(KeySource.MaxListed + 1).ToList()!;
-        }
     }
 }

@@ -1,3 +1,5 @@
+using AspireElection.Migrations;
+
 namespace AspireElection.Jobs;
 
 /// <summary>What all jobs and services under one lease need.</summary>
@@ -15,6 +17,9 @@ internal sealed record WorkContext(
     /// ends, call <see cref="CommandFeed.WakeSchedulers"/>.
     /// </summary>
     public Func<string, bool> IsHeldBack { get; set; } = static _ => false;
+
+    /// <summary>Null unless the node migrates tenants. Set before the candidate starts.</summary>
+    public TenantMigrations? Tenants { get; set; }
 
     /// <summary>Whether a job may start. Later admissions do not change the function's results.</summary>
     public Func<string, bool> Admission

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -54,6 +55,12 @@ internal sealed class PartitionLease
         _openedAt = Clock.GetTimestamp();
         Candidate = service.CreateCandidate(key);
         var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
+        if (context.Tenants is { } tenants && service.Definition.ListKeys is not null)
+        {
+            var mark = TenantKeys.CreateMark();
+            context.IsHeldBack = name => service.Work.IsHeldBack(name) || tenants.HoldsBack(key, mark);
+        }
+
         Runner = new WorkRunner(context, [service.Definition.Work])
         {
             OnPlanned = _ =>

@@ -3,6 +3,7 @@ using System.Text;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Partitions;
 
@@ -41,6 +42,20 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
 
     private ElectionContext Context => service.Context;
 
+    /// <summary>Gives each call of the application's function a separate scope.</summary>
+    public static Func<CancellationToken, Task<IEnumerable<PartitionKey>>> InScope(
+        IServiceProvider services, Func<IServiceProvider, CancellationToken, Task<IEnumerable<PartitionKey>>> source)
+    {
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        return async cancellationToken =>
+        {
+            await using var scope = scopes.CreateAsyncScope();
+            // The result may be a query, which has to run before its scope is disposed.
+            var keys = await source(scope.ServiceProvider, cancellationToken);
+            return keys?.Take(MaxListed + 1).ToList()!;
+        };
+    }
+
     /// <summary>Calls the key source once. The time limit applies even if it ignores its cancellation token.</summary>
     /// <param name="definition">Work that has a key source.</param>
     /// <param name="maxKeys">The most keys that it may return.</param>
@@ -54,20 +69,31 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         Action<Task>? onCalled,
         CancellationToken cancellationToken)
     {
+        var keys = await CallAsync(definition.ListKeys!, maxKeys, context, onCalled, cancellationToken);
+        var now = (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
+        return definition.TracksListings ? keys : keys.Where(key => key.Value.Includes(now)).ToDictionary();
+    }
+
+    /// <summary>Like <see cref="ListAsync"/>, but returns all keys, whatever their times.</summary>
+    public static async Task<Dictionary<string, PartitionKey>> CallAsync(
+        Func<CancellationToken, Task<IEnumerable<PartitionKey>>> source,
+        int maxKeys,
+        ElectionContext context,
+        Action<Task>? onCalled,
+        CancellationToken cancellationToken)
+    {
         using var timeout = new CancellationTokenSource(TimeLimit, context.Clock);
         using var isolated = context.Threads.Isolate(cancellationToken);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(isolated.Token, timeout.Token);
         var token = limit.Token;
         Dictionary<string, PartitionKey>? keys = null;
-        var call = context.Threads.StartLongRunning(async () =>
-            keys = Validate(await definition.ListKeys!(token), maxKeys));
+        var call = context.Threads.StartLongRunning(async () => keys = Validate(await source(token), maxKeys));
         onCalled?.Invoke(call);
         try
         {
             await new ValueTask(context.Threads.Track(call))
                 .WithTimeout(Timeout.InfiniteTimeSpan, context.Clock, token);
-            var now = (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
-            return definition.TracksListings ? keys! : keys!.Where(key => key.Value.Includes(now)).ToDictionary();
+            return keys!;
         }
         catch (Exception exception) when (timeout.IsCancellationRequested)
         {

@@ -1,0 +1,171 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using AspireElection.Jobs;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Migrations;
+
+/// <summary>The tenants of one step in this process. Each has at most one attempt, which its callers share.</summary>
+internal sealed class TenantSet
+{
+    private const int MaxNamed = 10;
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
+
+    /// <param name="step">The step.</param>
+    /// <param name="version">Identifies the step and its migrations in the tenants' records.</param>
+    /// <param name="node">The context of the main election.</param>
+    /// <param name="leases">The tenants' leases, which all steps share.</param>
+    /// <param name="stopping">Canceled when the node stops.</param>
+    public TenantSet(
+        TenantStep step, string version, ElectionContext node, TenantLeases leases, CancellationToken stopping)
+    {
+        Step = step;
+        Node = node;
+        Leases = leases;
+        Stopping = stopping;
+        Keys = new TenantKeys(step, node, OnListed, stopping);
+        Records = new TenantRecords(node.Store, leases, version);
+    }
+
+    /// <summary>Raised when a tenant that work may be waiting for is migrated, or has left the list.</summary>
+    public event Action? Released;
+
+    public TenantStep Step { get; }
+
+    public ElectionContext Node { get; }
+
+    public TenantLeases Leases { get; }
+
+    public TenantKeys Keys { get; }
+
+    public TenantRecords Records { get; }
+
+    public CancellationToken Stopping { get; }
+
+    /// <summary>The tenants that the source has last returned.</summary>
+    public IEnumerable<Tenant> All => _tenants.Select(entry => entry.Value);
+
+    /// <summary>Returns null unless the source has last returned the key.</summary>
+    public Tenant? Find(string key) => _tenants.GetValueOrDefault(key);
+
+    /// <summary>Reads the records of the tenants that this process knows nothing about.</summary>
+    /// <exception cref="Stores.StoreUnavailableException">The store is unavailable.</exception>
+    public async Task ReadRecordsAsync(CancellationToken cancellationToken)
+    {
+        var unknown = All.Where(tenant => tenant.State == TenantState.Unknown).ToDictionary(tenant => tenant.Key);
+        foreach (var key in await Records.FindAsync(unknown.Keys, cancellationToken))
+        {
+            lock (_gate)
+            {
+                if (unknown[key].State == TenantState.Unknown)
+                    unknown[key].State = TenantState.Recorded;
+            }
+        }
+
+        Released?.Invoke();
+    }
+
+    /// <summary>
+    /// Begins an attempt, or joins the one in progress. The task never fails, and the tenant has the result.
+    /// </summary>
+    /// <param name="tenant">The tenant.</param>
+    /// <param name="reason">Why the attempt is made.</param>
+    /// <param name="mark">The source must return the key after this mark, or no database is changed.</param>
+    public Task AttemptAsync(Tenant tenant, TenantReason reason, long mark)
+    {
+        var span = Activity.Current is { Recorded: true } current ? current : null;
+        lock (_gate)
+        {
+            var previous = tenant.Attempt;
+            if (!previous.IsCompleted && reason != TenantReason.Repeat)
+                return previous;
+
+            // The attempt outlives its caller, and must not see a request's ambient transaction or tenant.
+            return tenant.Attempt = DetachedTask.Start(() => Node.Threads.Start(async () =>
+            {
+                await previous;
+                Activity.Current = span is { IsStopped: false } ? span : null;
+                await RunAsync(tenant, new TenantAttempt(this, tenant, reason, mark));
+            }));
+        }
+    }
+
+    /// <summary>Names the broken tenants and the first one's error, or returns null if there are none.</summary>
+    public TenantProblem? FindProblem()
+    {
+        var broken = All.Select(tenant => (tenant.Key, tenant.Failure)).Where(each => each.Failure is not null)
+            .OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
+        if (broken.Count == 0)
+            return null;
+
+        var names = broken.Take(MaxNamed).Select(each => $"'{UntrustedText.Line(each.Key, maxLength: 40)}'").ToList();
+        var more = broken.Count > MaxNamed ? $" and {broken.Count - MaxNamed} more" : null;
+        var first = broken[0].Failure!;
+        return new(
+            broken.Count,
+            $"{Step.Name} is not migrated for {broken.Count} of {_tenants.Count} tenants: {string.Join(", ", names)}" +
+            $"{more}. The error of {names[0]}: {first.Error}",
+            first.Exception);
+    }
+
+    private async Task RunAsync(Tenant tenant, TenantAttempt attempt)
+    {
+        try
+        {
+            var isListed = false;
+            // The application's function, which creates the database's client, may block.
+            await Node.Threads.StartLongRunning(async () => isListed = await attempt.RunAsync());
+            if (!isListed)
+                return;
+
+            lock (_gate)
+            {
+                tenant.Failure = null;
+                tenant.State = TenantState.Verified;
+            }
+
+            Released?.Invoke();
+        }
+        catch (Exception exception)
+        {
+            if (!Stopping.IsCancellationRequested)
+                OnFailed(tenant, exception);
+        }
+    }
+
+    private void OnFailed(Tenant tenant, Exception exception)
+    {
+        var previous = tenant.Failure;
+        var error = ErrorText.Of(exception);
+        lock (_gate)
+        {
+            tenant.Failure = new(exception, error, (previous?.Count ?? 0) + 1, Node.Clock.GetTimestamp());
+            tenant.State = TenantState.Failed;
+        }
+
+        // A bad migration fails for every tenant in every retry.
+        if (error != previous?.Error)
+            TenantLog.Failed(Node.Logger, Node.Election, Step.Name, UntrustedText.Line(tenant.Key), exception);
+    }
+
+    /// <summary>A key that returns may have a new database, so nothing is kept of one that has left.</summary>
+    private void OnListed(IReadOnlySet<string> keys)
+    {
+        foreach (var key in keys)
+            _tenants.GetOrAdd(key, static key => new Tenant(key));
+
+        var removed = All.Where(tenant => !keys.Contains(tenant.Key)).ToList();
+        removed.ForEach(tenant => _tenants.TryRemove(tenant.Key, out _));
+        if (removed.Count > 0)
+            Released?.Invoke();
+    }
+}
+
+/// <summary>The broken tenants of one step.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="Text">The message for display.</param>
+/// <param name="Exception">What the first of them has thrown.</param>
+internal sealed record TenantProblem(int Count, string Text, Exception Exception);

@@ -1,0 +1,42 @@
+using AspireElection.Jobs;
+using AspireElection.Partitions;
+
+namespace AspireElection.Migrations;
+
+/// <summary>A step that runs another step once for each key that the application's source returns.</summary>
+/// <param name="name">What the step migrates.</param>
+/// <param name="version">Identifies the migrations that this build would apply to each tenant.</param>
+/// <param name="source">The application's key source, which is called with a separate scope.</param>
+/// <param name="open">Creates the client of a key's database, without connecting. It may block.</param>
+/// <param name="options">The step's options.</param>
+internal sealed class TenantStep(
+    string name,
+    string version,
+    Func<CancellationToken, Task<IEnumerable<PartitionKey>>> source,
+    Func<string, ITenantDatabase> open,
+    TenantMigrationOptions options) : IMigrationStep
+{
+    public string Name => name;
+
+    public string Version => version;
+
+    public string? VersionedName => null;
+
+    public string? SkipReason => null;
+
+    public Func<CancellationToken, Task<IEnumerable<PartitionKey>>> Source => source;
+
+    public TenantMigrationOptions Options => options;
+
+    /// <summary>Set by <see cref="TenantMigrations"/>, because a step is created before its node.</summary>
+    public TenantPass Pass { private get; set; } = null!;
+
+    public ITenantDatabase Open(string key) => open(key);
+
+    public Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) => Pass.IsUpToDateAsync(cancellationToken);
+
+    public Task AllowRetryAsync(CancellationToken cancellationToken) => Pass.RepeatAllAsync(cancellationToken);
+
+    public Task RunAsync(JobContext context, CancellationToken cancellationToken) =>
+        Pass.RunAsync(context, cancellationToken);
+}
