@@ -1,5 +1,5 @@
 using System.Data.Common;
-using AspireElection.Stores.Sql;
+using AspireElection.Stores;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;

@@ -7,62 +7,72 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.EntityFrameworkCore;
 
-/// <summary>Checks what the partitions guide says about a database for each tenant, with SQLite files.</summary>
+/// <summary>Checks what the guide says about a database for each tenant, with SQLite files.</summary>
 [Suite(TestSuite.Slow)]
 public sealed class TenantDatabaseTests : IDisposable
 {
+    private const string Unconfigured = "unconfigured";
+
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
     private readonly LockFolder _folder = new();
-    private readonly ConcurrentQueue<string> _migrated = new();
+    private readonly ConcurrentQueue<string> _created = new();
     private volatile string[] _tenants = ["north", "south"];
-    private volatile string? _brokenTenant;
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Each_tenant_is_migrated_once_per_version_also_if_it_is_added_later()
+    public async Task Each_tenant_gets_a_database_and_a_restart_creates_only_a_new_tenants_context()
     {
-        await RunHostAsync("1");
-        Assert.Equal(["north 1", "south 1"], _migrated.Order());
+        await RunHostAsync();
+        Assert.Equal(["north", "south"], _created.Distinct().Order());
 
+        _created.Clear();
         _tenants = [.. _tenants, "west"];
-        await RunHostAsync("1");
-        Assert.Equal(["north 1", "south 1", "west 1"], _migrated.Order());
+        await RunHostAsync();
 
-        _migrated.Clear();
-        await RunHostAsync("2");
-        Assert.Equal(["north 2", "south 2", "west 2"], _migrated.Order());
+        Assert.Equal(["west"], _created.Distinct());
+        foreach (var tenant in _tenants)
+            Assert.Equal(0, await CountOrdersAsync(tenant));
     }
 
     [Fact]
-    public async Task A_failing_migration_holds_back_neither_the_start_nor_another_tenant_nor_its_tenants_job()
+    public async Task A_partition_of_a_new_tenant_uses_its_migrated_database()
     {
-        _brokenTenant = "south";
-        using var host = CreateHost("1", election => election.AddPartitionedJob<Orders>(ListTenantsAsync));
+        using var host = CreateHost(election => election.AddPartitionedJob<Orders>(ListTenantsAsync));
         await host.StartAsync();
         var node = host.GetElection("shop");
 
-        await node.RunPartitionAsync("orders", "south");
-        await Wait.UntilAsync(
-            async () => (await node.GetJobsAsync()).Any(job => job.LastError == $"'south': {Orders.NotMigrated}"),
-            "the job of the tenant that is not migrated has failed",
-            within: s_patience);
-        await Wait.UntilAsync(() => _migrated.Contains("north 1"), "the other tenant is migrated", within: s_patience);
-
-        _brokenTenant = null;
+        _tenants = [.. _tenants, "west"];
+        await node.RunPartitionAsync("orders", "west");
         await node.WaitForJobAsync("orders").WaitAsync(s_patience);
-        await node.WaitForJobAsync("tenant-schema").WaitAsync(s_patience);
-        await host.StopAsync();
 
-        Assert.Equal(1, await CountOrdersAsync("south"));
+        Assert.Null((await node.GetJobsAsync()).Single(job => job.Job == "orders").LastError);
+        await host.StopAsync();
+        Assert.Equal(1, await CountOrdersAsync("west"));
         Assert.Equal(0, await CountOrdersAsync("north"));
+    }
+
+    [Fact]
+    public async Task A_tenant_whose_context_cannot_be_created_fails_only_its_own_call()
+    {
+        using var host = CreateHost();
+        await host.StartAsync();
+        var node = host.GetElection("shop");
+        _tenants = [.. _tenants, Unconfigured, "west"];
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => node.EnsureMigratedAsync(Unconfigured));
+        await node.EnsureMigratedAsync("west");
+
+        Assert.EndsWith("tenant 'unconfigured': It has no connection string.", error.Message, StringComparison.Ordinal);
+        Assert.Equal(0, await CountOrdersAsync("west"));
+        await host.StopAsync();
     }
 
     [Fact]
     public async Task A_job_class_whose_constructor_needs_the_tenants_context_fails_the_start()
     {
-        using var host = CreateHost("1", election => election.AddPartitionedJob<InjectingJob>(ListTenantsAsync));
+        using var host = CreateHost(election => election.AddPartitionedJob<InjectingJob>(ListTenantsAsync));
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
 
@@ -72,7 +82,7 @@ public sealed class TenantDatabaseTests : IDisposable
     [Fact]
     public void A_scope_outside_a_run_cannot_resolve_the_tenants_context()
     {
-        using var host = CreateHost("1");
+        using var host = CreateHost();
         using var scope = host.Services.CreateScope();
 
         var error = Assert.Throws<InvalidOperationException>(scope.ServiceProvider.GetRequiredService<ShopContext>);
@@ -80,15 +90,14 @@ public sealed class TenantDatabaseTests : IDisposable
         Assert.StartsWith(nameof(PartitionContext), error.Message, StringComparison.Ordinal);
     }
 
-    private async Task RunHostAsync(string version)
+    private async Task RunHostAsync()
     {
-        using var host = CreateHost(version);
-        await host.StartAsync();
-        await host.GetElection("shop").WaitForJobAsync("tenant-schema").WaitAsync(s_patience);
+        using var host = CreateHost();
+        await host.StartAsync().WaitAsync(s_patience);
         await host.StopAsync();
     }
 
-    private IHost CreateHost(string version, Action<ElectionBuilder>? configure = null)
+    private IHost CreateHost(Action<ElectionBuilder>? configure = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         // The container of the Development environment makes these checks.
@@ -98,24 +107,18 @@ public sealed class TenantDatabaseTests : IDisposable
             (services, options) => UseDatabase(options, services.GetRequiredService<PartitionContext>().Key));
 
         var election = builder.AddElection("shop").UseFile(Path.Combine(_folder.Path, "election"));
-        election.AddPartitionedJob(
-            "tenant-schema",
-            JobSchedule.Once(version),
-            ListTenantsAsync,
-            (context, token) => MigrateAsync(context, version, token),
-            options => options.SettlingTime = TimeSpan.FromMilliseconds(100));
+        election.AddTenantMigrations(ListTenantsAsync, CreateContext);
         configure?.Invoke(election);
         return builder.Build();
     }
 
-    private async Task MigrateAsync(JobContext context, string version, CancellationToken token)
+    private ShopContext CreateContext(IServiceProvider services, string tenant)
     {
-        var tenant = context.Partition!.Key;
-        if (tenant == _brokenTenant)
-            throw new InvalidOperationException("The tenant's server is down.");
+        if (tenant == Unconfigured)
+            throw new InvalidOperationException("It has no connection string.");
 
-        await context.Services.GetRequiredService<ShopContext>().Database.MigrateAsync(token);
-        _migrated.Enqueue($"{tenant} {version}");
+        _created.Enqueue(tenant);
+        return new(UseDatabase(new DbContextOptionsBuilder<ShopContext>(), tenant).Options);
     }
 
     private Task<IEnumerable<string>> ListTenantsAsync(IServiceProvider services, CancellationToken token) =>
@@ -133,8 +136,6 @@ public sealed class TenantDatabaseTests : IDisposable
 
     private sealed class Orders : ILeaderJob
     {
-        public const string NotMigrated = "The tenant is not migrated yet.";
-
         public string Name => "orders";
 
         public JobSchedule Schedule => JobSchedule.Manual;
@@ -142,9 +143,6 @@ public sealed class TenantDatabaseTests : IDisposable
         public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
         {
             var shop = context.Services.GetRequiredService<ShopContext>();
-            if ((await shop.Database.GetPendingMigrationsAsync(stopping)).Any())
-                throw new InvalidOperationException(NotMigrated);
-
             shop.Orders.Add(new Order());
             await shop.SaveChangesAsync(stopping);
             return JobOutcome.Done;

@@ -1,4 +1,5 @@
 using AspireElection.Partitions;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Migrations;

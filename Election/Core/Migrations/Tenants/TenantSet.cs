@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Jobs;
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -52,7 +53,7 @@ internal sealed class TenantSet
     public Tenant? Find(string key) => _tenants.GetValueOrDefault(key);
 
     /// <summary>Reads the records of the tenants that this process knows nothing about.</summary>
-    /// <exception cref="Stores.StoreUnavailableException">The store is unavailable.</exception>
+    /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
     public async Task ReadRecordsAsync(CancellationToken cancellationToken)
     {
         var unknown = All.Where(tenant => tenant.State == TenantState.Unknown).ToDictionary(tenant => tenant.Key);

@@ -1,0 +1,1 @@
+CREATE TABLE tenants (key text PRIMARY KEY);
