@@ -12,6 +12,8 @@ await using var app = tool switch
     MigrationTool.OwnSqlFilesAwaited => await Startups.WithAwaitedSqlFilesAsync(builder, folder),
     MigrationTool.DbUp => Startups.WithDbUp(builder, folder),
     MigrationTool.OwnContext => Startups.WithContext(builder),
+    MigrationTool.OwnTenants => Startups.WithTenants(builder, folder),
+    MigrationTool.MigrateAsyncLoop => await Startups.WithLoopAsync(builder, folder),
     _ => await Startups.WithMigrateAsync(builder),
 };
 

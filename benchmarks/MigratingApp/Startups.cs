@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace AspireElection.MigratingApp;
 
@@ -53,6 +54,34 @@ internal static class Startups
         await scope.ServiceProvider.GetRequiredService<ShopContext>().Database.MigrateAsync();
         return app;
     }
+
+    public static WebApplication WithTenants(WebApplicationBuilder builder, string folder)
+    {
+        builder.AddElection(Shop).UsePostgres(Shop).AddTenantMigrations(
+            (_, _) => Task.FromResult(ListTenants(folder)), (_, key) => CreateContext(builder.Configuration, key));
+        return builder.Build();
+    }
+
+    public static async Task<WebApplication> WithLoopAsync(WebApplicationBuilder builder, string folder)
+    {
+        var app = builder.Build();
+        foreach (var key in ListTenants(folder))
+        {
+            await using var context = CreateContext(app.Configuration, key);
+            await context.Database.MigrateAsync();
+            // Otherwise the tenants' idle connections would exhaust the server.
+            NpgsqlConnection.ClearPool((NpgsqlConnection)context.Database.GetDbConnection());
+        }
+
+        return app;
+    }
+
+    /// <summary>Each key is the setting that selects the tenant's database or schema.</summary>
+    private static IEnumerable<string> ListTenants(string folder) =>
+        File.ReadAllLines(Path.Combine(folder, "tenants.txt"));
+
+    private static ShopContext CreateContext(IConfiguration settings, string key) => new(
+        new DbContextOptionsBuilder<ShopContext>().UseNpgsql($"{settings.GetConnectionString(Shop)};{key}").Options);
 
     private static void AddContext(WebApplicationBuilder builder) => builder.Services.AddDbContext<ShopContext>(
         options => options.UseNpgsql(builder.Configuration.GetConnectionString(Shop)));

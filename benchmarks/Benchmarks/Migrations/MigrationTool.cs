@@ -8,4 +8,6 @@ internal enum MigrationTool
     DbUp,
     OwnContext,
     MigrateAsync,
+    OwnTenants,
+    MigrateAsyncLoop,
 }

@@ -15,6 +15,7 @@ internal static class Catalog
         new IsLeaderCost(),
         new ReadmeCommands(),
         new MigratingStarts(),
+        new TenantStarts(),
         new IdleWorkers(),
         new KilledLeaders(),
         new KilledLeaderOfMany(),

@@ -52,7 +52,7 @@ internal sealed class MigratingStarts : IPart
         if (!scenario.IsPending)
             await MigratingProcess.RunAsync(tool, folder, connection, run.Stop);
 
-        var time = await MigratingProcess.RunAsync(tool, folder, connection, run.Stop);
+        var cost = await MigratingProcess.RunAsync(tool, folder, connection, run.Stop);
 
         var server = await run.Servers.PostgresAsync();
         var database = new NpgsqlConnectionStringBuilder(connection).Database;
@@ -62,6 +62,6 @@ internal sealed class MigratingStarts : IPart
 
         // Otherwise, autovacuum and checkpoints would process these tables during later measurements.
         await server.QueryAsync($"DROP DATABASE {database} WITH (FORCE)");
-        return time;
+        return cost.Time;
     }
 }

@@ -41,7 +41,7 @@ internal static class FiguresPage
 
             {new MigrationsTable(findings).Section}
 
-            {new CatchUpTable(findings).Section}
+            {new TenantsTable(findings).Section}{new CatchUpTable(findings).Section}
 
             {cache}{new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}{firstStart}
 

@@ -93,6 +93,10 @@ internal static class MethodPage
 
         {MigrationsTable.Method}
 
+        ## A start with many tenants
+
+        {TenantsTable.Method}
+
         ## Catching up after an outage
 
         {CatchUpTable.Method}

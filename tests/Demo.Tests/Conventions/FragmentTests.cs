@@ -30,12 +30,18 @@ public sealed class FragmentTests
         record PendingExport;
         record Rate(string Code, decimal Price);
         record Report(DateTime Night = default, bool IsExpired = false);
+        record Tenant(string Key);
         record User;
         class Rates;
         class ExportSettings { public string Cron; }
         class HelpDesk { public Task OpenAsync(string text, CancellationToken token) => null; }
         class PriceFeed { public event Action<decimal> Changed; }
-        class TenantContext : DbContext { public Task<JobOutcome> BillAsync(CancellationToken token) => null; }
+        class CatalogContext : DbContext { public DbSet<Tenant> Tenants => null; }
+
+        class TenantContext(DbContextOptions<TenantContext> options) : DbContext(options)
+        {
+            public Task<JobOutcome> BillAsync(CancellationToken token) => null;
+        }
 
         class ShopContext(DbContextOptions<ShopContext> options) : DbContext(options)
         {
@@ -62,7 +68,9 @@ public sealed class FragmentTests
             public static Task ChargeAsync(string customer, CancellationToken token) => null;
             public static Task ChargeFeesAsync(CancellationToken token) => null;
             public static Task CleanUpAsync(JobContext context, CancellationToken token) => null;
+            public static string ConnectionStringOf(string key) => null;
             public static Task ConvertToCentsAsync(ShopContext shop, CancellationToken token) => null;
+            public static TenantContext CreateContext(IServiceProvider services, string key) => null;
             public static Task ExportAllAsync(JobContext context, CancellationToken token) => null;
             public static Task ExportAsync(int batch, CancellationToken token) => null;
             public static Task<JobOutcome> ExportRowsAsync(ShopContext shop, CancellationToken token) => null;

@@ -1,7 +1,7 @@
 namespace AspireElection.Jobs;
 
 /// <summary>The options of a step that migrates each tenant's database.</summary>
-public class TenantMigrationOptions
+public sealed class TenantMigrationOptions
 {
     /// <summary>
     /// Gets or sets how many tenants may fail without holding the start of a new build. They are retried, and the

@@ -62,7 +62,7 @@ public static class TenantSqlMigrationsExtensions
                 prototype.Version,
                 KeySource.InScope(services, tenants),
                 key => new TenantSqlDatabase(services, scoped => CreateSource(scoped, key), CreateStep),
-                options);
+                options.Tenants);
 
             SqlMigrationStep CreateStep(TargetDatabase? target) =>
                 new(name, target, files, options.Files, node.LeaseDuration, logger) { IsObserver = node.Observer };
