@@ -19,6 +19,9 @@ internal sealed record Workload(
     /// <inheritdoc cref="WorkContext.Tenants"/>
     public TenantMigrations? Tenants => Context?.Tenants;
 
+    /// <summary>Why the migrations or those of some tenants are failing, or null.</summary>
+    public string? MigrationFailure => Migrator?.Failure ?? Tenants?.Failure;
+
     /// <summary>The migrations, followed by the leader's jobs and services.</summary>
     public IReadOnlyList<WorkSlot> Slots { get; } = ListSlots(Migrator, Leader);
 

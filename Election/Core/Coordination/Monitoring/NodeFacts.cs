@@ -35,7 +35,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
 
     private WorkFacts OfMigrations(Migrator migrator)
     {
-        var error = migrator.Failure ?? Workload.Tenants?.Failure;
+        var error = Workload.MigrationFailure;
         var lease = new LeaseFacts
         {
             Signals = migrator.Slot.Signals,

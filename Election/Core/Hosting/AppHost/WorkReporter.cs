@@ -64,7 +64,7 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
             OwnWork = controller.IsPrepared ? ListOwnWork() : null,
             StoreError =
                 node.Context.Health.IsStarved ? StoreHealth.StarvedPool : JobReports.Line(node.StoreError ?? _error),
-            AreMigrationsFailing = (controller.Workload.Migrator?.Failure ?? controller.Workload.Tenants?.Failure) != null,
+            AreMigrationsFailing = controller.Workload.MigrationFailure is not null,
             IsObserver = node.Context.Node.IsObserver,
         };
     }

@@ -16,8 +16,11 @@ internal enum TenantReason
     /// <summary>An operator has selected Run again, so the step runs whatever the record says.</summary>
     Repeat,
 
-    /// <summary>The tenant is new, has failed, or is about to be used. A check may make the lease unnecessary.</summary>
+    /// <summary>The tenant is new, has failed, or is about to be used, so a check may be enough.</summary>
     Verify,
+
+    /// <summary>The tenant is about to be used on a passive node, which waits for another node to migrate it.</summary>
+    Observe,
 }
 
 /// <summary>Brings one tenant's database up to date: check, acquire, check, run, record and release.</summary>
@@ -34,30 +37,25 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
 
     private CancellationToken Stopping => set.Stopping;
 
-    /// <summary>Returns false if the source no longer returns the key, and throws if the tenant is broken.</summary>
+    /// <summary>Returns true if the tenant is migrated, and throws if it is broken.</summary>
+    /// <returns>False if the source no longer returns the key, or an observing node has become active.</returns>
     public async Task<bool> RunAsync()
     {
         using var scope = Node.Logger.BeginScope("Tenant '{Tenant}'", UntrustedText.Line(tenant.Key));
         await using var database = set.Step.Open(tenant.Key);
-        var isUpToDate = reason == TenantReason.Verify && await IsUpToDateAsync(database.Step, Stopping);
+        var isUpToDate = reason is TenantReason.Verify or TenantReason.Observe &&
+            await IsUpToDateAsync(database.Step, Stopping);
         if (isUpToDate && await NeedsNoRunAsync(database))
             return true;
 
-        if (reason != TenantReason.Verify || !await WaitWhilePassiveAsync(database.Step))
-        {
-            // The database of a tenant that has just been deleted must not be created again.
-            await set.Keys.ListAfterAsync(mark, Stopping);
-            if (set.Find(tenant.Key) != tenant)
-                return false;
-
-            await set.Leases.RunAsync(tenant.Key, (held, token) => TraceAsync(database, held, token));
-        }
-
+        var isMigrated = reason == TenantReason.Observe
+            ? await WaitWhilePassiveAsync(database.Step)
+            : await TryMigrateAsync(database);
         // The check has loaded the database's types, perhaps before another node created some.
-        if (!isUpToDate)
+        if (isMigrated && !isUpToDate)
             await database.ReloadTypesAsync(Stopping);
 
-        return true;
+        return isMigrated;
     }
 
     private static async Task<bool> IsUpToDateAsync(IMigrationStep step, CancellationToken cancellationToken)
@@ -77,7 +75,7 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
     /// <summary>A database without pending migrations may still lack its record, and then also its seed data.</summary>
     private async Task<bool> NeedsNoRunAsync(ITenantDatabase database)
     {
-        if (tenant.State == TenantState.Recorded || Node.Node.IsPassive)
+        if (tenant.State == TenantState.Recorded || reason == TenantReason.Observe)
             return true;
 
         try
@@ -109,6 +107,17 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
         }
 
         return false;
+    }
+
+    private async Task<bool> TryMigrateAsync(ITenantDatabase database)
+    {
+        // The database of a tenant that has just been deleted must not be created again.
+        await set.Keys.ListAfterAsync(mark, Stopping);
+        if (set.Find(tenant.Key) != tenant)
+            return false;
+
+        await set.Leases.RunAsync(tenant.Key, (held, token) => TraceAsync(database, held, token));
+        return true;
     }
 
     private async Task TraceAsync(ITenantDatabase database, Leadership held, CancellationToken cancellationToken)

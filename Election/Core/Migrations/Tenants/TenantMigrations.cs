@@ -143,16 +143,10 @@ internal sealed class TenantMigrations
     {
         using var detached = CallerContext.Leave();
         var mark = TenantKeys.CreateMark();
-        // A step that waited for its own turn would never end.
-        var isInStep = RunningCode.Caller?.Context is { Node.Purpose: CandidatePurpose.Migrations } lease &&
-            lease.Host == _node.Host;
         List<Tenant> ensured = [];
-        foreach (var (set, turn, _) in _steps)
+        foreach (var step in _steps)
         {
-            if (!isInStep)
-                await turn.WaitAsync(cancellationToken);
-
-            if (await EnsureInStepAsync(set, key, mark, cancellationToken) is { } tenant)
+            if (await EnsureInStepAsync(step, key, mark, cancellationToken) is { } tenant)
                 ensured.Add(tenant);
         }
 
@@ -168,10 +162,18 @@ internal sealed class TenantMigrations
 
     /// <summary>Returns null if the step's source does not return the key.</summary>
     private async Task<Tenant?> EnsureInStepAsync(
-        TenantSet set, string key, long mark, CancellationToken cancellationToken)
+        Entry step, string key, long mark, CancellationToken cancellationToken)
     {
+        var set = step.Set;
+        var isCalledByStep = RunningCode.Caller?.Context is { Node.Purpose: CandidatePurpose.Migrations } lease &&
+            lease.Host == _node.Host;
         while (true)
         {
+            // A step would wait for itself, and a passive node for a build that may never run.
+            var reason = _node.Node.IsPassive ? TenantReason.Observe : TenantReason.Verify;
+            if (reason == TenantReason.Verify && !isCalledByStep)
+                await step.Turn.WaitAsync(cancellationToken);
+
             if (set.Find(key) is null)
                 await set.Keys.ListAfterAsync(mark, cancellationToken);
 
@@ -181,13 +183,10 @@ internal sealed class TenantMigrations
 
             var isBackingOff = tenant.Attempt.IsCompleted && tenant.Failure?.MayCallerRetry(_node.Clock) == false;
             if (!isBackingOff)
-            {
-                var attempt = set.AttemptAsync(tenant, TenantReason.Verify, mark);
-                await _node.Threads.Track(attempt).WaitAsync(cancellationToken);
-            }
+                await _node.Threads.Track(set.AttemptAsync(tenant, reason, mark)).WaitAsync(cancellationToken);
 
             _stopping.Token.ThrowIfCancellationRequested();
-            // An attempt has no result only if the key has left the list, and then the loop ends in its next round.
+            // An attempt has no result only if the key has left the list, or the node has left standby.
             if (tenant.Failure is { } failure && set.Find(key) == tenant)
             {
                 throw new InvalidOperationException(

@@ -105,9 +105,8 @@ internal sealed class TenantPass(TenantSet set, TenantTurn turn)
         async Task MigrateOneAsync(Tenant tenant)
         {
             await RefreshKeysAsync(cancellationToken);
-            // A request may have migrated the tenant while it was waiting for its turn.
             var reason = _toRepeat.TryRemove(tenant, out _) ? TenantReason.Repeat : TenantReason.Unrecorded;
-            if (set.Find(tenant.Key) == tenant && (reason == TenantReason.Repeat || !tenant.IsMigrated))
+            if (set.Find(tenant.Key) == tenant)
                 await Node.Threads.Track(set.AttemptAsync(tenant, reason, mark: 0)).WaitAsync(cancellationToken);
 
             // An attempt that the node's stop has ended leaves no failure.

@@ -70,7 +70,7 @@ internal sealed class TenantSet
     }
 
     /// <summary>
-    /// Begins an attempt, or joins the one in progress. The task never fails, and the tenant has the result.
+    /// Begins an attempt, unless the one in progress will do. The task never fails, and the tenant has the result.
     /// </summary>
     /// <param name="tenant">The tenant.</param>
     /// <param name="reason">Why the attempt is made.</param>
@@ -81,13 +81,17 @@ internal sealed class TenantSet
         lock (_gate)
         {
             var previous = tenant.Attempt;
-            if (!previous.IsCompleted && reason != TenantReason.Repeat)
+            // A pass needs an attempt that may migrate, which the one in progress may not be.
+            if (!previous.IsCompleted && reason is TenantReason.Verify or TenantReason.Observe)
                 return previous;
 
             // The attempt outlives its caller, and must not see a request's ambient transaction or tenant.
             return tenant.Attempt = DetachedTask.Start(() => Node.Threads.Start(async () =>
             {
                 await previous;
+                if (reason == TenantReason.Unrecorded && tenant.IsMigrated)
+                    return;
+
                 Activity.Current = span is { IsStopped: false } ? span : null;
                 await RunAsync(tenant, new TenantAttempt(this, tenant, reason, mark));
             }));
@@ -116,10 +120,10 @@ internal sealed class TenantSet
     {
         try
         {
-            var isListed = false;
+            var isMigrated = false;
             // The application's function, which creates the database's client, may block.
-            await Node.Threads.StartLongRunning(async () => isListed = await attempt.RunAsync());
-            if (!isListed)
+            await Node.Threads.StartLongRunning(async () => isMigrated = await attempt.RunAsync());
+            if (!isMigrated)
                 return;
 
             lock (_gate)

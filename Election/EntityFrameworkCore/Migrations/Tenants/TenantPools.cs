@@ -13,6 +13,9 @@ internal sealed class TenantPools
     private static readonly PropertyInfo? DataSource = Type.GetType("Npgsql.NpgsqlConnection, Npgsql")
         ?.GetProperty("NpgsqlDataSource", BindingFlags.Instance | BindingFlags.NonPublic);
 
+    private static readonly MethodInfo? ClearDataSource =
+        Type.GetType("Npgsql.NpgsqlDataSource, Npgsql")?.GetMethod("Clear", []);
+
     /// <summary>By the hash code of a connection string, the first key that has used it.</summary>
     private readonly ConcurrentDictionary<int, string> _firstUsers = [];
 
@@ -28,8 +31,8 @@ internal sealed class TenantPools
         var type = connection.GetType();
         // Npgsql's ClearPool misses the pool of a data source, which EF Core may have created.
         var source = type == DataSource?.DeclaringType ? DataSource.GetValue(connection) : null;
-        if (source?.GetType().GetMethod("Clear", []) is { } clear)
-            clear.Invoke(source, []);
+        if (source is not null && ClearDataSource is not null)
+            ClearDataSource.Invoke(source, []);
         else
             type.GetMethod("ClearPool", BindingFlags.Public | BindingFlags.Static, [type])?.Invoke(null, [connection]);
     }

@@ -184,6 +184,21 @@ public sealed class EnsureMigratedTests : TenantTests
     });
 
     [Fact]
+    public void A_standby_node_of_a_build_that_has_never_run_serves_a_tenant_that_has_its_schema() => Run(async () =>
+    {
+        Tenants.SignUp("acme");
+        await DeployAsync(schema: 1);
+        await using var standby = await Create(
+            "standby",
+            election => Tenants.AddStep(election.AddStep(() => { }), schema: 1),
+            options => options.Standby = true).StartAsync();
+
+        await standby.Node.EnsureMigratedAsync("acme").WaitAsync(LongTime, World.Clock);
+
+        Assert.Empty(Tenants.Applied);
+    });
+
+    [Fact]
     public void A_call_without_a_step_for_tenants_says_how_to_add_one() => Run(async () =>
     {
         await using var replica = await Create("one", election => election.AddStep(() => { })).StartAsync();

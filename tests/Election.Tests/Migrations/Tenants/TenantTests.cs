@@ -25,7 +25,10 @@ public abstract class TenantTests : SimulatedHostTests
         Create(node, election => Tenants.AddStep(election, schema, maxBroken));
 
     private protected Replica Create(
-        string node, Action<ElectionBuilder> add, Action<ElectionOptions>? configure = null, IElectionStore? store = null)
+        string node,
+        Action<ElectionBuilder> add,
+        Action<ElectionOptions>? configure = null,
+        IElectionStore? store = null)
     {
         return new(node, store ?? Store, add, options =>
         {
