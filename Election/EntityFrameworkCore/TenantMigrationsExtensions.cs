@@ -58,13 +58,18 @@ public static class TenantMigrationsExtensions
             var leaseDuration = CandidateFactory.GetOptions(services, name).LeaseDuration;
             var logger = CandidateFactory.CreateLogger(services);
             return new TenantStep(
-                typeof(TContext).Name, migrations.Version, KeySource.InScope(services, tenants), Open, options);
+                typeof(TContext).Name, migrations.Version, KeySource.InScope(services, tenants), Open, options)
+            {
+                CompareModel = key => CreateStep(key).ReportMismatch(),
+            };
 
-            ITenantDatabase Open(string key) => new TenantContextDatabase(
-                () => ContextScope.Create(services, scoped => createContext(scoped, key)),
-                create => new ContextMigrationStep(name, create, leaseDuration, BootClock.Instance, logger),
-                migrations,
-                pools.Of(key));
+            ITenantDatabase Open(string key) =>
+                new TenantContextDatabase(CreateStep(key), CreateScope(key), migrations, pools.Of(key));
+
+            ContextMigrationStep CreateStep(string key) =>
+                new(name, () => CreateScope(key), leaseDuration, BootClock.Instance, logger);
+
+            ContextScope CreateScope(string key) => ContextScope.Create(services, scoped => createContext(scoped, key));
         });
     }
 

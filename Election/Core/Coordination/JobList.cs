@@ -69,7 +69,7 @@ internal sealed class JobList(ElectionContext context, Workload workload)
         // A build without the job expects the versions of all owners.
         List<string> versions = own?.Schedule?.Version is { } version
             ? [version]
-            : [.. all.Select(each => each.State?.View.Record.State?.Plan?.Version).OfType<string>().Distinct()];
+            : [.. all.Select(each => each.State?.View.Record.OwnerVersion).OfType<string>().Distinct()];
         // Without its history, a record shows only the version that has succeeded last.
         var unclear = all.Where(each => !HasSucceeded(each.State)).Select(each => each.Partition);
         foreach (var round in unclear.Chunk(SampleSize))

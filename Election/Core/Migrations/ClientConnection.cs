@@ -22,6 +22,7 @@ internal sealed class ClientConnection : IAsyncDisposable
     private static readonly MethodInfo? GetConnection = Type.GetType(Relational)?.GetMethod("GetDbConnection");
     private static readonly MethodInfo? Open = Type.GetType(Relational)?.GetMethod("OpenConnectionAsync");
     private static readonly MethodInfo? Close = Type.GetType(Relational)?.GetMethod("CloseConnectionAsync");
+    private static readonly MethodInfo? GetApplied = Type.GetType(Relational)?.GetMethod("GetAppliedMigrationsAsync");
 
     private readonly object? _database;
     private readonly bool _isOwned;
@@ -61,6 +62,11 @@ internal sealed class ClientConnection : IAsyncDisposable
 
     /// <summary>Returns the schema that a context names for its tables, or null if the connection decides.</summary>
     public string? FindSchema() => ContextInstance is null ? null : ContextSchema.Of(ContextInstance);
+
+    /// <summary>Whether this is a context whose history lists a migration.</summary>
+    public async Task<bool> HasAppliedMigrationsAsync(CancellationToken cancellationToken) =>
+        _database is not null &&
+        (await (Task<IEnumerable<string>>)GetApplied!.Invoke(null, [_database, cancellationToken])!).Any();
 
     /// <summary>Whether this is a context that cannot connect. It does not create a file of SQLite.</summary>
     public async Task<bool> IsMissingForContextAsync(CancellationToken cancellationToken) =>

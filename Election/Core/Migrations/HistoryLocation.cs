@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Text.RegularExpressions;
 using AspireElection.Stores;
 
 namespace AspireElection.Migrations;
@@ -9,14 +8,13 @@ namespace AspireElection.Migrations;
 /// <param name="FirstSchema">The first schema of the path, which may not exist, or <c>$user</c>.</param>
 /// <param name="CreationSchema">The schema in which an unqualified <c>CREATE TABLE</c> would create it.</param>
 /// <param name="IsOwner">Whether the connection's role owns the table.</param>
-internal sealed partial record HistoryLocation(string Schema, string? FirstSchema, string? CreationSchema, bool IsOwner)
+internal sealed record HistoryLocation(string Schema, string? FirstSchema, string? CreationSchema, bool IsOwner)
 {
-    private const string UserSchema = "$user";
+    private const string UserSchema = SchemaSelection.OfUser;
 
-    // A default of the database or the server applies to every deployment, so it does not select a tenant. A tenant's
-    // store creates its tables before the migrations run.
-    private const string IsEmptyTenant = """
-        SELECT source IN ('client', 'session', 'user', 'database user') AND NOT EXISTS (
+    // A tenant's store creates its tables before the migrations run.
+    private const string IsEmptyTenant = $"""
+        SELECT {SchemaSelection.IsSelected} AND NOT EXISTS (
             SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE nspname = $1::name AND relkind IN ('r', 'p', 'v', 'm', 'f') AND NOT starts_with(relname, 'election_')
                 AND relname NOT IN ('node_records', 'applied_migrations', '__EFMigrationsHistory'))
@@ -78,14 +76,7 @@ internal sealed partial record HistoryLocation(string Schema, string? FirstSchem
         var schema = command.CreateParameter();
         schema.Value = FirstSchema;
         command.Parameters.Add(schema);
-        return await command.ExecuteScalarAsync(cancellationToken) is true && !migrations.Any(CreatesFirstSchema);
+        return await command.ExecuteScalarAsync(cancellationToken) is true &&
+            !SchemaSelection.IsCreatedBy(migrations, FirstSchema!);
     }
-
-    [GeneratedRegex(
-        """\bCREATE\s+SCHEMA\s+(IF\s+NOT\s+EXISTS\s+)?(AUTHORIZATION\s+)?("(?<name>[^"]+)"|(?<name>\w+))""",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex CreateSchema();
-
-    private bool CreatesFirstSchema(string sql) => CreateSchema().Matches(sql)
-        .Any(match => match.Groups["name"].Value.Equals(FirstSchema, StringComparison.OrdinalIgnoreCase));
 }

@@ -17,6 +17,9 @@ internal static class Providers
     public static bool IsPostgres(DatabaseFacade database) =>
         database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
 
+    public static bool IsSqlServer(DatabaseFacade database) =>
+        database.ProviderName?.EndsWith("SqlServer", StringComparison.Ordinal) == true;
+
     /// <summary>Several providers serve MySQL and MariaDB.</summary>
     public static bool IsMySql(DatabaseFacade database) =>
         database.ProviderName?.Contains("MySql", StringComparison.OrdinalIgnoreCase) == true;
@@ -26,8 +29,7 @@ internal static class Providers
     {
         var connection = GetConnection(database);
         // A file name or the address syntax of another driver can have any character.
-        var isKnownServer = IsPostgres(database) || IsMySql(database) ||
-            database.ProviderName?.EndsWith("SqlServer", StringComparison.Ordinal) == true;
+        var isKnownServer = IsPostgres(database) || IsMySql(database) || IsSqlServer(database);
         return isKnownServer && SqlTarget.HasDoubtfulAddress(new() { ConnectionString = connection.ConnectionString });
     }
 

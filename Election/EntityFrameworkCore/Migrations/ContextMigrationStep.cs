@@ -137,7 +137,7 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
     });
 
     public Task RunAsync(JobContext context, CancellationToken cancellationToken) =>
-        HideAddressAsync(() => ApplyPendingAsync(cancellationToken));
+        HideAddressAsync(() => ApplyPendingAsync(context.Term, cancellationToken));
 
     private async Task HideAddressAsync(Func<Task> useDatabase)
     {
@@ -153,7 +153,7 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
         }
     }
 
-    private async Task ApplyPendingAsync(CancellationToken cancellationToken)
+    private async Task ApplyPendingAsync(Term term, CancellationToken cancellationToken)
     {
         // Even with nothing pending, EF Core would need the permission to create its history table.
         if (await IsKnownToBeUpToDateAsync(cancellationToken) && !RunsAtEachStart)
@@ -174,7 +174,7 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
         if (Providers.IsPostgres(database))
         {
             var watch = new MigrationSessionWatch(database.GetDbConnection(), _createContext, _leaseDuration, _clock);
-            var migration = new PostgresMigration(scope.Context, _leaseDuration, watch);
+            var migration = new PostgresMigration(scope.Context, term, _leaseDuration, watch);
             await migration.RunAsync(
                 async token =>
                 {

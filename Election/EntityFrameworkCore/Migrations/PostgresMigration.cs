@@ -1,7 +1,7 @@
 using System.Data.Common;
-using AspireElection.Stores;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations.Operations;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Migrations;
@@ -10,7 +10,8 @@ namespace AspireElection.Migrations;
 /// Migrates a context on PostgreSQL. The default command timeout would end a long statement on every attempt, so it is
 /// raised. It also bounded lock waits and dead connections, which get separate limits.
 /// </summary>
-internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuration, MigrationSessionWatch watch)
+internal sealed class PostgresMigration(
+    DbContext context, Term term, TimeSpan leaseDuration, MigrationSessionWatch watch)
 {
     private static readonly TimeSpan LongCommandTimeout = TimeSpan.FromHours(1);
 
@@ -70,22 +71,17 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
         if (applied.Count > 0)
             pending.ForEach(PartialCommitCheck.ThrowIfSqlMayRepeat);
         else
-            await TryCreateSchemaAsync(cancellationToken);
+            await CreateSchemaAsync(pending, cancellationToken);
 
         return pending;
     }
 
     /// <summary>EF Core creates a missing database, but not the schema that the search path names.</summary>
-    private async Task TryCreateSchemaAsync(CancellationToken cancellationToken)
+    private async Task CreateSchemaAsync(List<ContextMigration> pending, CancellationToken cancellationToken)
     {
-        try
-        {
-            await QueryAsync($"DO $$ BEGIN {PostgresScripts.CreateCurrentSchema}END $$", cancellationToken);
-        }
-        catch (DbException refused) when (refused.SqlState is not null)
-        {
-            // The migrations may name their schemas, and otherwise EF Core reports that none is selected.
-        }
+        using var untraced = Untraced.Start("bookkeeping");
+        var sql = pending.SelectMany(migration => migration.Operations).OfType<SqlOperation>().Select(raw => raw.Sql);
+        await SchemaSelection.CreateIfMissingAsync(Database.GetDbConnection(), term, sql, cancellationToken);
     }
 
     private async Task<PostgresMigrationTransactions> ConfigureAsync(

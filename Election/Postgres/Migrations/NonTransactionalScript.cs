@@ -15,9 +15,10 @@ internal sealed partial class NonTransactionalScript(
     SqlScript script, NpgsqlDataSource database, Term term, TimeSpan leaseDuration)
 {
     // A blocking wait for the advisory lock would hold a snapshot, and CREATE INDEX CONCURRENTLY in the session that
-    // holds the lock would wait for that snapshot.
+    // holds the lock would wait for that snapshot. The tenants of one database apply the same file concurrently.
     private const string Lock = """
-        SELECT pg_try_advisory_lock(hashtextextended('AspireElection migration ' || $1, 0)),
+        SELECT pg_try_advisory_lock(hashtextextended(
+                concat('AspireElection migration ', $1::text, CASE WHEN $2 THEN ' ' || current_schema() END), 0)),
             CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', false) END
         """;
 
@@ -46,7 +47,8 @@ internal sealed partial class NonTransactionalScript(
         await SetIdleTimeoutsAsync(connection, cancellationToken);
         var label = MigrationSessions.LabelSetting(term, isLocal: false);
         await connection.RunAsync([new($"SELECT {label}")], cancellationToken);
-        if (await connection.RunAsync([Sql.Command(Lock, File)], cancellationToken) is not true)
+        var isForTenant = TenantLeases.IsOfTenant(term);
+        if (await connection.RunAsync([Sql.Command(Lock, File, isForTenant)], cancellationToken) is not true)
             throw new InvalidOperationException(
                 $"{File}: an earlier attempt is still running in the database. " +
                 "The file is retried when that has ended; no action is needed.");

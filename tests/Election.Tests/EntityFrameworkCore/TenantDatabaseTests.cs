@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Hosting;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -16,24 +19,42 @@ public sealed class TenantDatabaseTests : IDisposable
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
     private readonly LockFolder _folder = new();
-    private readonly ConcurrentQueue<string> _created = new();
+    private readonly ConcurrentQueue<string> _opened = new();
     private volatile string[] _tenants = ["north", "south"];
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Each_tenant_gets_a_database_and_a_restart_creates_only_a_new_tenants_context()
+    public async Task Each_tenant_gets_a_database_and_a_restart_opens_only_that_of_a_new_tenant()
     {
         await RunHostAsync();
-        Assert.Equal(["north", "south"], _created.Distinct().Order());
+        Assert.Equal(["north", "south"], _opened.Distinct().Order());
 
-        _created.Clear();
+        _opened.Clear();
         _tenants = [.. _tenants, "west"];
         await RunHostAsync();
 
-        Assert.Equal(["west"], _created.Distinct());
+        Assert.Equal(["west"], _opened.Distinct());
         foreach (var tenant in _tenants)
             Assert.Equal(0, await CountOrdersAsync(tenant));
+    }
+
+    [Fact]
+    public async Task A_restart_reports_a_model_that_has_changed_without_a_migration()
+    {
+        await using var store = new InProcessStore();
+        var hasChanged = false;
+        await using (var first = new Replica("first", store, Add))
+            await first.WaitForAsync();
+
+        hasChanged = true;
+        await using var second = new Replica("second", store, Add);
+        await second.WaitForAsync();
+
+        Assert.Single(second.Log, line => line.Contains("ForeignContext has changed", StringComparison.Ordinal));
+
+        void Add(ElectionBuilder election) => election.AddTenantMigrations(
+            ListTenantsAsync, (_, tenant) => CreateChangedContext(tenant, allowsChange: !hasChanged));
     }
 
     [Fact]
@@ -82,7 +103,7 @@ public sealed class TenantDatabaseTests : IDisposable
     [Fact]
     public void A_scope_outside_a_run_cannot_resolve_the_tenants_context()
     {
-        using var host = CreateHost();
+        using var host = CreateHost(election => election.AddPartitionedJob<Orders>(ListTenantsAsync));
         using var scope = host.Services.CreateScope();
 
         var error = Assert.Throws<InvalidOperationException>(scope.ServiceProvider.GetRequiredService<ShopContext>);
@@ -117,8 +138,24 @@ public sealed class TenantDatabaseTests : IDisposable
         if (tenant == Unconfigured)
             throw new InvalidOperationException("It has no connection string.");
 
-        _created.Enqueue(tenant);
-        return new(UseDatabase(new DbContextOptionsBuilder<ShopContext>(), tenant).Options);
+        return new(UseDatabase(new DbContextOptionsBuilder<ShopContext>(), tenant)
+            .LogTo(_ => _opened.Enqueue(tenant), [RelationalEventId.ConnectionOpening]).Options);
+    }
+
+    /// <summary>Its model differs from its snapshot, and its database has all migrations.</summary>
+    private ForeignContext CreateChangedContext(string tenant, bool allowsChange)
+    {
+        var options = UseDatabase(new DbContextOptionsBuilder(), tenant);
+        if (!allowsChange)
+            return new(options.Options);
+
+        options.ConfigureWarnings(warnings => warnings.Ignore(RelationalEventId.PendingModelChangesWarning));
+        var context = new ForeignContext(options.Options);
+        context.Database.ExecuteSqlRaw("""
+            CREATE TABLE IF NOT EXISTS __EFMigrationsHistory AS
+            SELECT '20260101000000_Foreign' AS MigrationId, '10.0.0' AS ProductVersion
+            """);
+        return context;
     }
 
     private Task<IEnumerable<string>> ListTenantsAsync(IServiceProvider services, CancellationToken token) =>

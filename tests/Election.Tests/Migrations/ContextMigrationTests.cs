@@ -150,7 +150,7 @@ public sealed class ContextMigrationTests : IDisposable
         Assert.Equal(!ignoresWarning, descriptions.Contains("'dotnet ef migrations add'", StringComparison.Ordinal));
         Assert.All(
             [logOfWait, host.Log],
-            log => Assert.Equal(ignoresWarning ? 0 : 1, log.AsSpan().Count("'dotnet ef migrations add'")));
+            log => Assert.Equal(ignoresWarning ? 0 : 1, log.AsSpan().Count("so its queries may fail")));
     }
 
     private void UseFile(DbContextOptionsBuilder options) => ShopHost.AllowManyProviders(options)

@@ -156,6 +156,49 @@ public sealed class StepSchemaTests(PostgresServer postgres) : SqlFileFacts(post
         Assert.Equal(500, await ReadPriceAsync());
     }
 
+    [Fact]
+    public async Task A_step_that_precedes_the_creation_of_its_schema_is_recorded_there()
+    {
+        await CreateDatabaseAsync("SELECT");
+
+        await using var replica = new Replica("node", Store, election =>
+            Add(election, Source.Model, "CREATE TABLE public.converted ()"));
+        await replica.WaitForAsync();
+
+        Assert.Equal(1L, await QueryAsync($"SELECT count(*) FROM shop.{Table}"));
+    }
+
+    [Fact]
+    public async Task A_dropped_schema_that_no_history_explains_puts_its_step_in_doubt()
+    {
+        await CreateDatabaseAsync($"{Create}; CREATE TABLE public.other ()");
+        await StartAsync(Store, Source.Model);
+        await QueryAsync("DROP SCHEMA shop CASCADE");
+
+        var error = await RefuseAsync(Store, election => Add(election, Source.Model));
+
+        Assert.Contains("has tables and no record of it", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_first_SQL_file_does_not_make_the_database_of_a_context_with_its_own_history_new()
+    {
+        await RecordInSharedTableAsync(Source.History);
+        await QueryAsync("""
+            ALTER TABLE shop.prices SET SCHEMA public;
+            CREATE TABLE shop."__EFMigrationsHistory" AS
+            SELECT '20260101000000_Prices' AS "MigrationId", '11.0.0' AS "ProductVersion"
+            """);
+
+        await using var replica = new Replica("node", Store, election => Add(
+            election.AddSqlMigrations(_ => [new("1.sql", "SELECT")]),
+            Source.History,
+            "UPDATE public.prices SET amount = amount * 100"));
+        await replica.WaitForAsync();
+
+        Assert.Equal(500, await QueryAsync("SELECT amount FROM public.prices"));
+    }
+
     private static void AddFile(ElectionBuilder election) => election.AddSqlMigrations(_ => [new("1.sql", Create)]);
 
     private static void AddContextMigrations(ElectionBuilder election) => election.AddMigrations<Shop>();
@@ -190,7 +233,7 @@ public sealed class StepSchemaTests(PostgresServer postgres) : SqlFileFacts(post
         await replica.WaitForAsync();
     }
 
-    private void Add(ElectionBuilder election, Source source)
+    private void Add(ElectionBuilder election, Source source, string sql = Convert)
     {
         var path = source == Source.SearchPath ? "shop,public" : "public";
         var address = $"{ConnectionString};Pooling=false;Search Path={path}";
@@ -202,7 +245,7 @@ public sealed class StepSchemaTests(PostgresServer postgres) : SqlFileFacts(post
 
         void AddStep<TContext>(string? historySchema)
             where TContext : DbContext => election
-            .AddMigrations<TContext>((shop, token) => shop.Database.ExecuteSqlRawAsync(Convert, token), "1", "cents")
+            .AddMigrations<TContext>((shop, token) => shop.Database.ExecuteSqlRawAsync(sql, token), "1", "cents")
             .Services.AddDbContext<TContext>(options => ShopHost.AllowManyProviders(options)
                 .UseNpgsql(address, npgsql => npgsql.MigrationsHistoryTable("__EFMigrationsHistory", historySchema)));
     }

@@ -131,7 +131,7 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
             }
         }
 
-        if (pending.FirstOrDefault(_otherVersions.ContainsKey) is not { } foreign)
+        if (reason is null || FindKeyOfOtherBuild() is not { } foreign)
             return reason;
 
         _advice = $"Partition '{UntrustedText.Line(foreign)}' is one of them. It runs this build's version only " +
@@ -140,9 +140,17 @@ internal sealed class PartitionedJobWait(Candidate node, PartitionDefinition job
             $"'{UntrustedText.Line(_otherVersions[foreign])}' instead of '{Version}'";
     }
 
-    /// <summary>Each owner records its version with the partition's plan.</summary>
     private string? FindOtherVersion(JobRecord record) =>
-        Version is not null && record.State?.Plan?.Version is { } version && version != Version ? version : null;
+        Version is not null && record.OwnerVersion != Version ? record.OwnerVersion : null;
+
+    /// <summary>A record keeps the version of an owner that has left, until the next one writes it.</summary>
+    private string? FindKeyOfOtherBuild()
+    {
+        var partitions = node.Work.Workload.Partitions?.Find(job.Name)?.Map.Partitions ?? [];
+        return partitions.Where(each => each.Owner is { } owner && owner != node.Id)
+            .Select(each => each.Key)
+            .FirstOrDefault(_otherVersions.ContainsKey);
+    }
 
     /// <exception cref="InvalidOperationException">A requested run has ended without a success.</exception>
     private bool HasFinished(string key, ObservedJob observed, bool hasCommands)

@@ -4,7 +4,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Migrations;
 
-/// <summary>The lease of the side election under which a process migrates. Only the migrator's loop uses it.</summary>
+/// <summary>The lease of the side election under which a process migrates. It has one user at a time.</summary>
 /// <param name="name">The name of the migration election.</param>
 /// <param name="node">The candidate in the main election.</param>
 /// <param name="options">The options of the candidate in the main election.</param>
@@ -19,6 +19,9 @@ internal sealed class MigrationLease(string name, CandidateCore node, ElectionOp
 
     /// <summary>The term in which a run may begin, or null.</summary>
     public Leadership? Held => _granted is { IsTrusted: true, StopReason: null } held ? held : null;
+
+    /// <summary>Why the store is unavailable to the campaign, or null.</summary>
+    public string? StoreError => _candidate?.Context.Health.Error;
 
     /// <summary>Why this node does not hold the lease that it is acquiring, or null.</summary>
     public string? Obstacle

@@ -9,6 +9,9 @@ internal sealed class Tenant(string key)
 
     public string Key => key;
 
+    /// <summary>A mark from after the call of the source that has first returned the key.</summary>
+    public long FoundMark { get; } = TenantKeys.CreateMark();
+
     public TenantState State { get => _state; set => _state = value; }
 
     /// <summary>Whether work may use the tenant's database.</summary>
@@ -16,6 +19,9 @@ internal sealed class Tenant(string key)
 
     /// <summary>Whether a call of <see cref="ILeaderElection.EnsureMigratedAsync"/> has returned for it.</summary>
     public bool IsEnsured { get; set; }
+
+    /// <summary>Whether the application's client may have loaded the database's types before a migration.</summary>
+    public bool MayHaveStaleTypes { get; set; }
 
     /// <summary>The latest attempt, which never fails.</summary>
     public Task Attempt { get; set; } = Task.CompletedTask;
@@ -28,6 +34,9 @@ internal enum TenantState
 {
     Unknown,
 
+    /// <summary>A check has found that the database lacks a migration, whatever the store says.</summary>
+    Pending,
+
     /// <summary>The store has this build's record, and this process has not opened the database.</summary>
     Recorded,
 
@@ -37,17 +46,24 @@ internal enum TenantState
 }
 
 /// <summary>The failure of a tenant's last attempt.</summary>
-/// <param name="Exception">What the attempt has thrown.</param>
+/// <param name="Exception">What the attempt has thrown, or null if it was made by another process.</param>
 /// <param name="Error">The message for display.</param>
-/// <param name="Count">The number of consecutive failures.</param>
+/// <param name="Count">The number of this process's consecutive failures.</param>
 /// <param name="At">The timestamp of the failure.</param>
-internal sealed record TenantFailure(Exception Exception, string Error, int Count, long At)
+internal sealed record TenantFailure(Exception? Exception, string Error, int Count, long At)
 {
     private static readonly JobRetry Retry = new() { MaxDelay = TimeSpan.FromSeconds(30) };
     private static readonly JobRetry RetryForCaller = new() { MaxDelay = TimeSpan.FromSeconds(5) };
 
-    public bool IsRetryDue(TimeProvider clock) => clock.GetElapsedTime(At) >= Retry.GetDelay(Count);
+    /// <summary>A failure that the tenant's record shows.</summary>
+    public static TenantFailure Recorded { get; } =
+        new(Exception: null, "an attempt of another process has failed, and is being repeated", Count: 0, At: 0);
+
+    public bool IsRetryDue(TimeProvider clock) => HasWaited(Retry, clock);
 
     /// <summary>Requests notice a repair sooner, but must not keep the tenant's tables locked with retries.</summary>
-    public bool MayCallerRetry(TimeProvider clock) => clock.GetElapsedTime(At) >= RetryForCaller.GetDelay(Count);
+    public bool MayCallerRetry(TimeProvider clock) => HasWaited(RetryForCaller, clock);
+
+    private bool HasWaited(JobRetry retry, TimeProvider clock) =>
+        Count == 0 || clock.GetElapsedTime(At) >= retry.GetDelay(Count);
 }

@@ -1,8 +1,4 @@
-using System.Diagnostics;
-using AspireElection.Jobs;
 using AspireElection.Stores;
-using AspireElection.Telemetry;
-using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Migrations;
@@ -43,53 +39,51 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
     {
         using var scope = Node.Logger.BeginScope("Tenant '{Tenant}'", UntrustedText.Line(tenant.Key));
         await using var database = set.Step.Open(tenant.Key);
-        var isUpToDate = reason is TenantReason.Verify or TenantReason.Observe &&
-            await IsUpToDateAsync(database.Step, Stopping);
-        if (isUpToDate && await NeedsNoRunAsync(database))
-            return true;
+        var isUpToDate = reason is TenantReason.Verify or TenantReason.Observe && await IsUpToDateAsync(database);
+        tenant.MayHaveStaleTypes |= !isUpToDate;
+        var needsNoRun = reason == TenantReason.Observe
+            ? isUpToDate || await WaitWhilePassiveAsync(database)
+            : isUpToDate && await IsRecordedAsync();
+        if (needsNoRun)
+            await database.ThrowIfHistoryIsSharedAsync(Stopping);
+        else if (reason == TenantReason.Observe || !await TryMigrateAsync(database))
+            return false;
 
-        var isMigrated = reason == TenantReason.Observe
-            ? await WaitWhilePassiveAsync(database.Step)
-            : await TryMigrateAsync(database);
-        // The check has loaded the database's types, perhaps before another node created some.
-        if (isMigrated && !isUpToDate)
+        if (tenant.MayHaveStaleTypes)
             await database.ReloadTypesAsync(Stopping);
 
-        return isMigrated;
+        tenant.MayHaveStaleTypes = false;
+        return true;
     }
 
-    private static async Task<bool> IsUpToDateAsync(IMigrationStep step, CancellationToken cancellationToken)
+    private async Task<bool> IsUpToDateAsync(ITenantDatabase database)
     {
-        using var untraced = Untraced.Start("tenants");
-        try
-        {
-            return await step.IsUpToDateAsync(cancellationToken);
-        }
-        catch (Exception) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The run creates a missing database, and reports any other error without secrets.
-            return false;
-        }
+        var finding = await TenantCheck.RunAsync(database, Stopping);
+        if (finding == DatabaseFinding.Pending)
+            set.OnPending(tenant);
+
+        return finding == DatabaseFinding.UpToDate;
     }
 
     /// <summary>A database without pending migrations may still lack its record, and then also its seed data.</summary>
-    private async Task<bool> NeedsNoRunAsync(ITenantDatabase database)
+    private async Task<bool> IsRecordedAsync()
     {
-        if (tenant.State == TenantState.Recorded || reason == TenantReason.Observe)
+        if (tenant.State == TenantState.Recorded)
             return true;
 
         try
         {
-            return (await set.Records.FindAsync([tenant.Key], Stopping)).Count > 0;
+            return await set.Records.ReadAsync([tenant.Key], Stopping) is [TenantOutcome.Succeeded];
         }
-        catch (StoreUnavailableException) when (!database.Step.RunsAtEachStart)
+        catch (StoreUnavailableException)
         {
+            // The tenant is served meanwhile, and the next start adds a missing record.
             return true;
         }
     }
 
     /// <summary>Returns true if another node has migrated the tenant, and false if this node may.</summary>
-    private async Task<bool> WaitWhilePassiveAsync(IMigrationStep step)
+    private async Task<bool> WaitWhilePassiveAsync(ITenantDatabase database)
     {
         var startedAt = Node.Clock.GetTimestamp();
         while (Node.Node.IsPassive)
@@ -102,7 +96,7 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
             }
 
             await Task.Delay(PassivePollInterval, Node.Clock, Stopping);
-            if (await IsUpToDateAsync(step, Stopping))
+            if (await IsUpToDateAsync(database))
                 return true;
         }
 
@@ -111,49 +105,36 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
 
     private async Task<bool> TryMigrateAsync(ITenantDatabase database)
     {
+        await RequireEarlierStepsAsync();
         // The database of a tenant that has just been deleted must not be created again.
         await set.Keys.ListAfterAsync(mark, Stopping);
         if (set.Find(tenant.Key) != tenant)
             return false;
 
-        await set.Leases.RunAsync(tenant.Key, (held, token) => TraceAsync(database, held, token));
+        var run = new TenantRun(set, tenant.Key, database, reason);
+        await set.Leases.RunAsync(tenant.Key, database.Address, run.RunAsync);
         return true;
     }
 
-    private async Task TraceAsync(ITenantDatabase database, Leadership held, CancellationToken cancellationToken)
+    /// <summary>A tenant's steps run in order, whether a pass, a watcher or a caller has begun this attempt.</summary>
+    private async Task RequireEarlierStepsAsync()
     {
-        // A tenant that is migrated between two runs of the job has no trace to join.
-        using var root = Activity.Current is null
-            ? Node.Telemetry.StartJob(MigrationJob.JobName, held.Token, tenant.Key)
-            : null;
-        await ElectionTelemetry.TraceStepAsync("migrate tenant", () =>
+        foreach (var earlier in set.Earlier)
         {
-            Activity.Current?.SetTag("election.tenant", tenant.Key);
-            return MigrateAsync(database, held, cancellationToken);
-        });
-    }
+            if (earlier.Find(tenant.Key) is null)
+                await earlier.Keys.ListAfterAsync(tenant.FoundMark, Stopping);
 
-    private async Task MigrateAsync(ITenantDatabase database, Leadership held, CancellationToken cancellationToken)
-    {
-        var step = database.Step;
-        var stored = await set.Records.ReadAsync(held.Term, cancellationToken);
-        // The previous holder of the lease may have just migrated.
-        var isRecorded = reason != TenantReason.Repeat && set.Records.IsAmong(stored);
-        if (isRecorded && await IsUpToDateAsync(step, cancellationToken))
-            return;
+            if (earlier.Find(tenant.Key) is not { IsMigrated: false } same)
+                continue;
 
-        // The record goes first, so that neither a failure nor a crash leaves one for a database that is not ready.
-        stored = await set.Records.WriteAsync(held.Term, stored, hasSucceeded: false, cancellationToken);
-        if (reason == TenantReason.Repeat)
-            await step.AllowRetryAsync(cancellationToken);
-
-        await step.CheckAsync([step], cancellationToken);
-        await step.RunAsync(new JobContext(held, Node.Store), cancellationToken);
-        // A step that returns after its cancellation may be unfinished.
-        cancellationToken.ThrowIfCancellationRequested();
-        await set.Records.WriteAsync(held.Term, stored, database.IsCoveredByVersion, cancellationToken);
-        // A pass logs its progress instead.
-        if (reason == TenantReason.Verify)
-            TenantLog.Migrated(Node.Logger, Node.Election, set.Step.Name, UntrustedText.Line(tenant.Key));
+            await earlier.AttemptUnlessBackingOffAsync(same, TenantReason.Verify, mark);
+            Stopping.ThrowIfCancellationRequested();
+            if (!same.IsMigrated)
+            {
+                throw new InvalidOperationException(
+                    $"the earlier step {earlier.Step.Name} has not succeeded: {same.Failure?.Error}",
+                    same.Failure?.Exception);
+            }
+        }
     }
 }

@@ -13,32 +13,34 @@ internal sealed class TenantLeases(CandidateCore node, ElectionOptions options, 
 {
     private readonly string _prefix = PartitionElections.PrefixOf(node.Election, MigrationJob.JobName);
 
-    /// <summary>By key, completes when this process has released the lease for its last caller.</summary>
-    private readonly Dictionary<string, Task> _released = [];
+    private readonly KeyedTurns _byDatabase = new();
+    private readonly KeyedTurns _byKey = new();
 
     private ElectionContext Context => node.Context;
+
+    /// <summary>Whether a step that runs in a term migrates a tenant, and not the only database.</summary>
+    public static bool IsOfTenant(Term term) => PartitionElections.IsPartitioned(term.Election);
 
     /// <summary>The name is that of a partition, whose leases the stores keep cheap.</summary>
     public string ElectionOf(string key) => PartitionElections.Partition(_prefix, key, isIndex: false);
 
     /// <summary>Acquires a tenant's lease, calls a function, and releases the lease.</summary>
     /// <param name="key">The tenant's key.</param>
+    /// <param name="address">Identifies its database. The tenants that share one take turns in this process.</param>
     /// <param name="run">Its token is canceled when the lease is lost, or the node stops.</param>
-    public async Task RunAsync(string key, Func<Leadership, CancellationToken, Task> run)
-    {
-        // Two candidates with one instance ID would take each other for a restart, so the callers take turns.
-        var released = new TaskCompletionSource();
-        Task? previous;
-        lock (_released)
-        {
-            previous = _released.GetValueOrDefault(key);
-            _released[key] = released.Task;
-        }
+    /// <exception cref="StoreUnavailableException">The store has been unavailable for a lease duration.</exception>
+    public Task RunAsync(string key, string address, Func<Leadership, CancellationToken, Task> run) =>
+        // Two candidates with one instance ID would take each other for a restart, so a key's steps take turns too.
+        _byDatabase.RunAsync(address, () => _byKey.RunAsync(key, () => RunUnderLeaseAsync(key, run)));
 
+    /// <summary>After the node's token was canceled, completes when all leases are released.</summary>
+    public Task WaitForReleasesAsync() => _byDatabase.WaitForAllAsync();
+
+    private async Task RunUnderLeaseAsync(string key, Func<Leadership, CancellationToken, Task> run)
+    {
         var lease = new MigrationLease(ElectionOf(key), node, options);
         try
         {
-            await (previous ?? Task.CompletedTask);
             var held = await AcquireAsync(lease);
             // The release limits how long a stop waits for a step that ignores its token.
             await lease.RunAsync(code => RunInTermAsync(held, code, run)).WaitAsync(stopping);
@@ -46,21 +48,7 @@ internal sealed class TenantLeases(CandidateCore node, ElectionOptions options, 
         finally
         {
             await lease.ReleaseAsync();
-            lock (_released)
-            {
-                if (_released[key] == released.Task)
-                    _released.Remove(key);
-            }
-
-            released.SetResult();
         }
-    }
-
-    /// <summary>After the node's token was canceled, completes when all leases are released.</summary>
-    public Task WaitForReleasesAsync()
-    {
-        lock (_released)
-            return Task.WhenAll([.. _released.Values]);
     }
 
     private async Task<Leadership> AcquireAsync(MigrationLease lease)
@@ -71,10 +59,14 @@ internal sealed class TenantLeases(CandidateCore node, ElectionOptions options, 
         lease.Acquire(wake, stopping);
         while (true)
         {
-            await wake.WaitUntilAsync(long.MaxValue);
+            await wake.WaitUntilAsync(Context.Clock.After(Context.Times.LeaseDuration));
             stopping.ThrowIfCancellationRequested();
             if (lease.Held is { } held)
                 return held;
+
+            // The next attempt may find that it needs no lease, because the database was only unavailable.
+            if (lease.StoreError is { } error)
+                throw new StoreUnavailableException($"The store is unavailable: {error}");
         }
     }
 

@@ -107,7 +107,10 @@ internal sealed class TenantMigrations
     {
         // Two steps may apply the same migrations to different databases of a tenant.
         var twins = _steps.Count(other => other.Set.Step.Version == step.Version);
-        var set = new TenantSet(step, $"{step.Version}:{twins}", _node, _leases, _stopping.Token);
+        var set = new TenantSet(step, $"{step.Version}:{twins}", _node, _leases, _stopping.Token)
+        {
+            Earlier = _steps.ConvertAll(other => other.Set),
+        };
         var turn = new TenantTurn(_migrator, position, _node, _stopping.Token);
         set.Released += () => WakeSchedulersIf(ref _awaitsTenant);
         set.Keys.Listed += () => WakeSchedulersIf(ref _awaitsList);
@@ -139,15 +142,29 @@ internal sealed class TenantMigrations
         return isEnsured;
     }
 
+    private bool IsRecorded(string key)
+    {
+        var tenants = _steps.Select(step => step.Set.Find(key)).OfType<Tenant>().ToList();
+        return tenants.Count > 0 && tenants.TrueForAll(tenant => tenant.IsMigrated);
+    }
+
     private async Task EnsureEachAsync(string key, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var mark = TenantKeys.CreateMark();
         List<Tenant> ensured = [];
-        foreach (var step in _steps)
+        try
         {
-            if (await EnsureInStepAsync(step, key, mark, cancellationToken) is { } tenant)
-                ensured.Add(tenant);
+            foreach (var step in _steps)
+            {
+                if (await EnsureInStepAsync(step, key, mark, cancellationToken) is { } tenant)
+                    ensured.Add(tenant);
+            }
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested && IsRecorded(key))
+        {
+            // The node stops before the server has finished its requests, for which the records have to suffice.
+            return;
         }
 
         if (ensured.Count == 0)
@@ -181,10 +198,7 @@ internal sealed class TenantMigrations
             if (tenant is null or { State: TenantState.Verified })
                 return tenant;
 
-            var isBackingOff = tenant.Attempt.IsCompleted && tenant.Failure?.MayCallerRetry(_node.Clock) == false;
-            if (!isBackingOff)
-                await _node.Threads.Track(set.AttemptAsync(tenant, reason, mark)).WaitAsync(cancellationToken);
-
+            await set.AttemptUnlessBackingOffAsync(tenant, reason, mark).WaitAsync(cancellationToken);
             _stopping.Token.ThrowIfCancellationRequested();
             // An attempt has no result only if the key has left the list, or the node has left standby.
             if (tenant.Failure is { } failure && set.Find(key) == tenant)

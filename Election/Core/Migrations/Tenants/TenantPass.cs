@@ -42,6 +42,8 @@ internal sealed class TenantPass(TenantSet set, TenantTurn turn)
         }
     }
 
+    public string? FindMigratedKey() => set.All.FirstOrDefault(tenant => tenant.IsMigrated)?.Key;
+
     /// <summary>Makes the next run open every tenant's database.</summary>
     public async Task RepeatAllAsync(CancellationToken cancellationToken)
     {
@@ -55,10 +57,19 @@ internal sealed class TenantPass(TenantSet set, TenantTurn turn)
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
     {
         var hasBuildSucceeded = await turn.BeginAsync(context, cancellationToken);
-        await set.Keys.ListAfterAsync(TenantKeys.CreateMark(), cancellationToken);
+        try
+        {
+            await set.Keys.ListAfterAsync(TenantKeys.CreateMark(), cancellationToken);
+        }
+        catch (InvalidOperationException) when (hasBuildSucceeded)
+        {
+            // The watcher reports the source, and migrates its tenants when it has recovered.
+            return;
+        }
+
         await set.ReadRecordsAsync(cancellationToken);
-        // Tenants that fail slowly must not delay the others.
-        var pending = set.All.Where(tenant => !tenant.IsMigrated || _toRepeat.ContainsKey(tenant))
+        // A tenant may take minutes to fail. It must not delay the others, nor a restart, after which it is retried.
+        var pending = set.All.Where(tenant => _toRepeat.ContainsKey(tenant) || IsAwaited(tenant))
             .OrderBy(tenant => tenant.State == TenantState.Failed).ThenBy(tenant => tenant.Key, StringComparer.Ordinal)
             .ToList();
         if (pending.Count > 0)
@@ -71,6 +82,9 @@ internal sealed class TenantPass(TenantSet set, TenantTurn turn)
             throw new InvalidOperationException(problem.Text, problem.Exception);
 
         TenantLog.Tolerated(Node.Logger, Node.Election, problem.Text);
+
+        bool IsAwaited(Tenant tenant) =>
+            !tenant.IsMigrated && !(hasBuildSucceeded && tenant.State == TenantState.Failed);
     }
 
     private async Task<bool> IsUpToDateAsync(Tenant tenant, CancellationToken cancellationToken)

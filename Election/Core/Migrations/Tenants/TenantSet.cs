@@ -46,6 +46,9 @@ internal sealed class TenantSet
 
     public CancellationToken Stopping { get; }
 
+    /// <summary>The tenants of the steps before this one.</summary>
+    public IReadOnlyList<TenantSet> Earlier { get; init; } = [];
+
     /// <summary>The tenants that the source has last returned.</summary>
     public IEnumerable<Tenant> All => _tenants.Select(entry => entry.Value);
 
@@ -56,13 +59,17 @@ internal sealed class TenantSet
     /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
     public async Task ReadRecordsAsync(CancellationToken cancellationToken)
     {
-        var unknown = All.Where(tenant => tenant.State == TenantState.Unknown).ToDictionary(tenant => tenant.Key);
-        foreach (var key in await Records.FindAsync(unknown.Keys, cancellationToken))
+        var unknown = All.Where(tenant => tenant.State == TenantState.Unknown).ToList();
+        var outcomes = await Records.ReadAsync(unknown.Select(tenant => tenant.Key), cancellationToken);
+        lock (_gate)
         {
-            lock (_gate)
+            foreach (var (tenant, outcome) in unknown.Zip(outcomes))
             {
-                if (unknown[key].State == TenantState.Unknown)
-                    unknown[key].State = TenantState.Recorded;
+                if (tenant.State != TenantState.Unknown || outcome == TenantOutcome.None)
+                    continue;
+
+                tenant.Failure = outcome == TenantOutcome.Failed ? TenantFailure.Recorded : null;
+                tenant.State = outcome == TenantOutcome.Failed ? TenantState.Failed : TenantState.Recorded;
             }
         }
 
@@ -95,6 +102,23 @@ internal sealed class TenantSet
                 Activity.Current = span is { IsStopped: false } ? span : null;
                 await RunAsync(tenant, new TenantAttempt(this, tenant, reason, mark));
             }));
+        }
+    }
+
+    /// <summary>Like <see cref="AttemptAsync"/>, but leaves a tenant alone that has only just failed.</summary>
+    public Task AttemptUnlessBackingOffAsync(Tenant tenant, TenantReason reason, long mark)
+    {
+        var isBackingOff = tenant.Attempt.IsCompleted && tenant.Failure?.MayCallerRetry(Node.Clock) == false;
+        return isBackingOff ? Task.CompletedTask : Node.Threads.Track(AttemptAsync(tenant, reason, mark));
+    }
+
+    /// <summary>Stops trusting a record that the tenant's database has contradicted.</summary>
+    public void OnPending(Tenant tenant)
+    {
+        lock (_gate)
+        {
+            if (tenant.State is TenantState.Unknown or TenantState.Recorded)
+                tenant.State = TenantState.Pending;
         }
     }
 
@@ -173,4 +197,4 @@ internal sealed class TenantSet
 /// <param name="Count">Their number.</param>
 /// <param name="Text">The message for display.</param>
 /// <param name="Exception">What the first of them has thrown.</param>
-internal sealed record TenantProblem(int Count, string Text, Exception Exception);
+internal sealed record TenantProblem(int Count, string Text, Exception? Exception);

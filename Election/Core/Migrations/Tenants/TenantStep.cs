@@ -31,11 +31,27 @@ internal sealed class TenantStep(
     /// <summary>Set by <see cref="TenantMigrations"/>, because a step is created before its node.</summary>
     public TenantPass Pass { private get; set; } = null!;
 
+    /// <summary>Compares a key's model with its migrations, without connecting. Null if the step has no model.</summary>
+    public Func<string, string?>? CompareModel { get; init; }
+
     public ITenantDatabase Open(string key) => open(key);
 
     public Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) => Pass.IsUpToDateAsync(cancellationToken);
 
     public Task AllowRetryAsync(CancellationToken cancellationToken) => Pass.RepeatAllAsync(cancellationToken);
+
+    public string? ReportMismatch()
+    {
+        try
+        {
+            return CompareModel is not null && Pass.FindMigratedKey() is { } key ? CompareModel(key) : null;
+        }
+        catch (Exception)
+        {
+            // The application's function has failed for that key, which the tenant's first use reports.
+            return null;
+        }
+    }
 
     public Task RunAsync(JobContext context, CancellationToken cancellationToken) =>
         Pass.RunAsync(context, cancellationToken);

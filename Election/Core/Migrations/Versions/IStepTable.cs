@@ -9,6 +9,9 @@ internal interface IStepTable
     /// <summary>Returns where the database has tables of the application. A missing database has none.</summary>
     Task<ApplicationTables> FindTablesAsync(CancellationToken cancellationToken);
 
+    /// <summary>Whether the step's service is a context whose history lists a migration.</summary>
+    Task<bool> HasAppliedMigrationsAsync(CancellationToken cancellationToken);
+
     /// <summary>Creates the table if it is missing, and appends a row if there is one.</summary>
     /// <returns>Why the database has refused that, or null. An outage or a missing database throws.</returns>
     Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken);

@@ -28,6 +28,7 @@ internal sealed record StepDialect(string TextType, string FindTable, string Lis
         """)
     {
         ListSearchPath = "SELECT unnest(current_schemas(false))::text",
+        FindSchema = "SELECT 1 FROM pg_namespace WHERE nspname = $1::name",
     };
 
     private static readonly StepDialect MySql = new(
@@ -42,6 +43,7 @@ internal sealed record StepDialect(string TextType, string FindTable, string Lis
     {
         ListSearchPath = "SELECT name FROM sys.schemas WHERE name IN (SCHEMA_NAME(), N'dbo') " +
             "ORDER BY CASE WHEN name = SCHEMA_NAME() THEN 0 ELSE 1 END",
+        FindSchema = "SELECT 1 WHERE SCHEMA_ID(@p0) IS NOT NULL",
     };
 
     public static StepDialect Sqlite { get; } = new(
@@ -53,6 +55,9 @@ internal sealed record StepDialect(string TextType, string FindTable, string Lis
     /// A query for the schemas in which an unqualified name is resolved, in order. Null if the server has no schemas.
     /// </summary>
     public string? ListSearchPath { get; private init; }
+
+    /// <summary>A query that returns a row if its parameter names a schema. Null if the server has none.</summary>
+    public string? FindSchema { get; private init; }
 
     /// <summary>Npgsql rewrites named parameters, and an application can turn that off.</summary>
     public bool HasNamedParameters => !ReferenceEquals(this, Postgres);
@@ -68,15 +73,11 @@ internal sealed record StepDialect(string TextType, string FindTable, string Lis
     };
 
     /// <summary>Returns the table's name for a statement. An empty schema leaves it unqualified.</summary>
-    public string TableIn(string schema)
-    {
-        if (schema.Length == 0)
-            return Table;
+    public string TableIn(string schema) => schema.Length == 0 ? Table : $"{Delimit(schema)}.{Table}";
 
-        return ReferenceEquals(this, SqlServer)
-            ? $"[{schema.Replace("]", "]]", StringComparison.Ordinal)}].{Table}"
-            : $"\"{schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\".{Table}";
-    }
+    public string Delimit(string name) => ReferenceEquals(this, SqlServer)
+        ? $"[{name.Replace("]", "]]", StringComparison.Ordinal)}]"
+        : $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary>The drivers of MySQL and SQL Server put their error numbers into the exception's data.</summary>
     /// <param name="exception">What resolving or opening a connection has thrown.</param>

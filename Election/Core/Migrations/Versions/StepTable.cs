@@ -56,6 +56,12 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         ifUnsupported: ApplicationTables.InStepSchema,
         cancellationToken);
 
+    public Task<bool> HasAppliedMigrationsAsync(CancellationToken cancellationToken) => UseAsync(
+        session => session.Client.HasAppliedMigrationsAsync(cancellationToken),
+        ifMissing: () => false,
+        ifUnsupported: false,
+        cancellationToken);
+
     public Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken) => UseAsync(
         async session =>
         {
@@ -109,6 +115,10 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         // A user who may only write to existing tables cannot even run CREATE TABLE IF NOT EXISTS.
         if (!await session.HasTableAsync(session.Schema))
         {
+            // A migration may be about to create the schema, and would fail if it existed.
+            if (row is not { Outcome: StepOutcome.Owed })
+                await session.CreateSchemaIfMissingAsync();
+
             var text = session.Dialect.TextType;
             await session.ExecuteAsync(
                 $"CREATE TABLE {session.Table} (election varchar(128) NOT NULL, number int NOT NULL, " +
@@ -173,7 +183,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         }
     }
 
-    private sealed record Session(DbConnection Connection, StepDialect Dialect, CancellationToken CancellationToken)
+    private sealed record Session(ClientConnection Client, StepDialect Dialect, CancellationToken CancellationToken)
     {
         public IReadOnlyList<string> SearchPath { get; private init; } = [];
 
@@ -185,12 +195,19 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         public static async Task<Session> BeginAsync(
             ClientConnection client, StepDialect dialect, CancellationToken cancellationToken)
         {
-            var session = new Session(client.Connection, dialect, cancellationToken);
+            var session = new Session(client, dialect, cancellationToken);
             if (dialect.ListSearchPath is null)
                 return session;
 
             var path = await session.QueryAsync(dialect.ListSearchPath, row => row.GetString(0));
             return session with { SearchPath = path, Schema = client.FindSchema() ?? path.FirstOrDefault("") };
+        }
+
+        /// <summary>Even <c>IF NOT EXISTS</c> would need the permission to create a schema.</summary>
+        public async Task CreateSchemaIfMissingAsync()
+        {
+            if (Schema.Length > 0 && (await QueryAsync(Dialect.FindSchema!, _ => true, Schema)).Count == 0)
+                await ExecuteAsync($"CREATE SCHEMA {Dialect.Delimit(Schema)}");
         }
 
         public string Marker(int index) => Dialect.HasNamedParameters ? $"@p{index}" : $"${index + 1}";
@@ -202,7 +219,7 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
 
         public async Task<List<T>> QueryAsync<T>(string sql, Func<DbDataReader, T> read, params object[] values)
         {
-            await using var command = Connection.CreateCommand();
+            await using var command = Client.Connection.CreateCommand();
             command.CommandText = sql;
             foreach (var (index, value) in values.Index())
             {

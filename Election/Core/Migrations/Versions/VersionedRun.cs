@@ -169,12 +169,16 @@ internal sealed class VersionedRun(
             _ => false,
         };
 
-    /// <summary>A context has its own history. For another service, any history may be that of its database.</summary>
+    /// <summary>Unless a step migrates the step's context, any history may be that of its database.</summary>
     private async Task<bool> IsHistoryEmptyAsync(IMigrationStep step)
     {
         var histories = job.Steps.OfType<IMigrationHistory>().ToList();
         if (histories.Find(history => history.ContextType?.ToString() == step.VersionedName) is { } own)
-            histories = [own];
+            return await own.IsEmptyAsync(cancellationToken);
+
+        // A function or a pipeline may migrate the context.
+        if (await step.Table!.HasAppliedMigrationsAsync(cancellationToken))
+            return false;
 
         foreach (var history in histories)
         {

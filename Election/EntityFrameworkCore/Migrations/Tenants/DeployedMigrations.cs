@@ -10,7 +10,7 @@ namespace AspireElection.Migrations;
 
 /// <summary>
 /// Finds the migrations of a context type without an instance, which only a tenant's key could provide. They are in the
-/// type's assembly, or else in those of the application's folder that refer to it.
+/// type's assembly, or in those of the application's folder that refer to it.
 /// </summary>
 internal sealed class DeployedMigrations
 {
@@ -18,9 +18,8 @@ internal sealed class DeployedMigrations
 
     public DeployedMigrations(Type context)
     {
-        _ids.UnionWith(FindIds(context, context.Assembly));
-        if (_ids.Count == 0)
-            _ids.UnionWith(LoadDependents(context.Assembly).SelectMany(assembly => FindIds(context, assembly)));
+        foreach (var assembly in LoadDependents(context.Assembly).Append(context.Assembly))
+            _ids.UnionWith(FindIds(context, assembly));
 
         // A single-file application has no folder to search, so each of its builds counts as new.
         IEnumerable<string> parts = _ids.Count > 0 ? _ids : [$"{context.Module.ModuleVersionId}", $"{EntryModule}"];

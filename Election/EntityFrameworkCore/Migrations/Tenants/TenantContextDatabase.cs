@@ -1,48 +1,55 @@
 using System.Data.Common;
 using AspireElection.Stores.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace AspireElection.Migrations;
 
 /// <summary>A tenant's database, which the application's contexts for its key connect to.</summary>
-internal sealed class TenantContextDatabase : ITenantDatabase
+/// <param name="step">The step that migrates it.</param>
+/// <param name="scope">One of those contexts, which is disposed with this object.</param>
+/// <param name="deployed">The migrations that the tenant step's version covers.</param>
+/// <param name="clearPool">Closes the tenant's idle connections.</param>
+internal sealed class TenantContextDatabase(
+    IMigrationStep step, ContextScope scope, DeployedMigrations deployed, Action<DbConnection> clearPool)
+    : ITenantDatabase
 {
-    private readonly ContextScope _scope;
-    private readonly DeployedMigrations _deployed;
-    private readonly Action<DbConnection> _clearPool;
+    public IMigrationStep Step => step;
 
-    public TenantContextDatabase(
-        Func<ContextScope> createContext,
-        Func<Func<ContextScope>, IMigrationStep> createStep,
-        DeployedMigrations deployed,
-        Action<DbConnection> clearPool)
+    public string Address
     {
-        Step = createStep(createContext);
-        _scope = createContext();
-        _deployed = deployed;
-        _clearPool = clearPool;
+        get
+        {
+            if (!IsRelational)
+                return "";
+
+            var options = RelationalOptionsExtension.Extract(scope.Context.GetService<IDbContextOptions>());
+            var connection = Providers.GetConnection(scope.Context.Database).ConnectionString;
+            return $"{connection}\n{options.MigrationsHistoryTableSchema}\n{options.MigrationsHistoryTableName}";
+        }
     }
 
-    public IMigrationStep Step { get; }
-
     /// <summary>An in-memory provider has no migrations, and its database does not outlive the process.</summary>
-    public bool IsCoveredByVersion => IsRelational && _deployed.Includes(_scope.Context.Database.GetMigrations());
+    public bool IsCoveredByVersion => IsRelational && deployed.Includes(scope.Context.Database.GetMigrations());
 
-    private bool IsRelational => _scope.Context.Database.IsRelational();
+    private bool IsRelational => scope.Context.Database.IsRelational();
+
+    public Task ThrowIfHistoryIsSharedAsync(CancellationToken cancellationToken) =>
+        TenantTables.ThrowIfMissingAsync(scope.Context, cancellationToken);
 
     public async Task ReloadTypesAsync(CancellationToken cancellationToken)
     {
         using var untraced = Untraced.Start("types");
-        if (Providers.IsPostgres(_scope.Context.Database))
-            await NpgsqlTypes.ReloadAsync(_scope.Context, cancellationToken);
+        if (Providers.IsPostgres(scope.Context.Database))
+            await NpgsqlTypes.ReloadAsync(scope.Context, cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await using (_scope)
+        await using (scope)
         {
             if (IsRelational)
-                _clearPool(Providers.GetConnection(_scope.Context.Database));
+                clearPool(Providers.GetConnection(scope.Context.Database));
         }
     }
 }

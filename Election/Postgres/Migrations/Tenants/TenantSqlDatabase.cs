@@ -21,6 +21,8 @@ internal sealed class TenantSqlDatabase : ITenantDatabase
 
     public IMigrationStep Step { get; }
 
+    public string Address => _source.Value.ConnectionString;
+
     public async ValueTask DisposeAsync()
     {
         await using (_scope)

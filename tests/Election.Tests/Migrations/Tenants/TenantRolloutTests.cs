@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
@@ -241,7 +242,7 @@ public sealed class TenantRolloutTests : TenantTests
     {
         Tenants.SignUp(Keys(3));
         await DeployAsync(schema: 1);
-        Tenants.IsCatalogDown = true;
+        Tenants.SourceError = new SocketException();
 
         await using var replica = await Create("one", schema: 1).StartAsync();
 

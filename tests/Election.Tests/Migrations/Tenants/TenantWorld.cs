@@ -17,6 +17,12 @@ internal sealed class TenantWorld(TimeProvider clock)
 
     public HashSet<string> Broken { get; } = [];
 
+    /// <summary>The tenants whose server is unavailable.</summary>
+    public HashSet<string> Down { get; } = [];
+
+    /// <summary>Names a tenant's database, by which the other members know it.</summary>
+    public Func<string, string> DatabaseOf { get; set; } = key => key;
+
     /// <summary>How long a tenant's migration takes, if not one second.</summary>
     public Dictionary<string, TimeSpan> Durations { get; } = [];
 
@@ -25,7 +31,9 @@ internal sealed class TenantWorld(TimeProvider clock)
     /// <summary>Each migration that has completed, as "key:schema".</summary>
     public List<string> Applied { get; } = [];
 
-    public bool IsCatalogDown { get; set; }
+    public Exception? SourceError { get; set; }
+
+    public TimeSpan SourceDelay { get; set; }
 
     public int SourceCalls { get; private set; }
 
@@ -45,10 +53,11 @@ internal sealed class TenantWorld(TimeProvider clock)
         Schemas.Remove(key);
     }
 
-    public Task<IEnumerable<PartitionKey>> ListAsync(IServiceProvider services, CancellationToken cancellationToken)
+    public async Task<IEnumerable<PartitionKey>> ListAsync(IServiceProvider services, CancellationToken token)
     {
         SourceCalls++;
-        return IsCatalogDown ? throw new SocketException() : Task.FromResult<IEnumerable<PartitionKey>>([.. Catalog]);
+        await Task.Delay(SourceDelay, Clock, token);
+        return SourceError is null ? [.. Catalog] : throw SourceError;
     }
 
     public ElectionBuilder AddStep(ElectionBuilder election, int schema, int maxBroken = 0) =>
@@ -56,7 +65,7 @@ internal sealed class TenantWorld(TimeProvider clock)
             "schema",
             $"{schema}",
             KeySource.InScope(services, ListAsync),
-            key => new Database(this, key, schema),
+            key => new Database(this, DatabaseOf(key), schema),
             new() { MaxBrokenTenants = maxBroken }));
 
     private sealed class Database : ITenantDatabase, IMigrationStep
@@ -73,6 +82,8 @@ internal sealed class TenantWorld(TimeProvider clock)
 
         public IMigrationStep Step => this;
 
+        public string Address => _key;
+
         public string Name => "schema";
 
         public string Version => $"{_schema}";
@@ -81,7 +92,9 @@ internal sealed class TenantWorld(TimeProvider clock)
 
         public string? SkipReason => null;
 
-        private bool IsMigrated => _world.Schemas.GetValueOrDefault(_key) >= _schema;
+        private bool IsMigrated => _world.Down.Contains(_key)
+            ? throw new SocketException()
+            : _world.Schemas.GetValueOrDefault(_key) >= _schema;
 
         public Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) => Task.FromResult(IsMigrated);
 
@@ -90,15 +103,16 @@ internal sealed class TenantWorld(TimeProvider clock)
             if (IsMigrated)
                 return;
 
-            if (_world.Broken.Contains(_key))
-                throw new InvalidDataException($"{_key} has a duplicate row");
-
             _world.HasOverlapped |= !_world._running.Add(_key);
             _world.MostRunning = Math.Max(_world.MostRunning, _world._running.Count);
             try
             {
-                var duration = _world.Durations.GetValueOrDefault(_key, TimeSpan.FromSeconds(1));
+                var isBroken = _world.Broken.Contains(_key);
+                var duration = _world.Durations.GetValueOrDefault(_key, TimeSpan.FromSeconds(isBroken ? 0 : 1));
                 await Task.Delay(duration, _world.Clock, cancellationToken);
+                if (isBroken)
+                    throw new InvalidDataException($"{_key} has a duplicate row");
+
                 _world.Schemas[_key] = _schema;
                 _world.Applied.Add($"{_key}:{_schema}");
             }

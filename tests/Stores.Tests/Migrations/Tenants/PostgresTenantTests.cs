@@ -35,14 +35,16 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
     }
 
     [Theory]
-    [InlineData(Tool.Context)]
-    [InlineData(Tool.ContextWithDataSource)]
-    [InlineData(Tool.SqlFiles)]
-    public async Task Each_tenants_schema_is_created_and_migrated_and_keeps_no_connection(Tool tool)
+    [InlineData(Tool.Context, "")]
+    [InlineData(Tool.Context, ",public")]
+    [InlineData(Tool.ContextWithDataSource, "")]
+    [InlineData(Tool.SqlFiles, "")]
+    [InlineData(Tool.SqlFiles, ",public")]
+    public async Task Each_tenants_schema_is_created_and_migrated_and_keeps_no_connection(Tool tool, string later)
     {
         await postgres.QueryAsync($"CREATE DATABASE {_name}");
         _tenants = [.. Enumerable.Range(1, 12).Select(number => $"tenant{number}")];
-        await using var replica = Create(tool, key => $"Database={_name};Search Path={key}");
+        await using var replica = Create(tool, key => $"Database={_name};Search Path={key}{later}");
 
         await replica.StartAsync().WaitAsync(Limit);
 
@@ -92,6 +94,47 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
         await backup.CloseAsync();
         await start.WaitAsync(Limit);
         Assert.Equal(0L, await postgres.QueryAsync("SELECT count(note) FROM orders", _name));
+    }
+
+    [Fact]
+    public async Task The_schemas_of_one_database_apply_a_file_without_a_transaction_concurrently()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_name}");
+        await postgres.QueryAsync("CREATE SEQUENCE arrivals", _name);
+        _tenants = ["north", "south"];
+        const string MeetOtherTenant = """
+            -- aspire-election:no-transaction
+            SELECT nextval('public.arrivals');
+            DO $$ BEGIN WHILE (SELECT last_value FROM public.arrivals) < 2 LOOP PERFORM pg_sleep(0.02); END LOOP; END $$;
+            """;
+        await using var replica = new Replica("node", _store, election => election.AddTenantSqlMigrations(
+            _ => [new("1.sql", MeetOtherTenant)],
+            ListAsync,
+            (_, key) => $"{postgres.ConnectionString};Database={_name};Search Path={key}"));
+
+        await replica.StartAsync().WaitAsync(Limit);
+
+        Assert.DoesNotContain(replica.Log, line => line.Contains("failed for tenant", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_tenant_whose_schema_shares_the_history_of_another_is_refused()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_name}");
+        _tenants = ["north"];
+        await using var replica = new Replica("node", _store, election => election.AddTenantMigrations(
+            ListAsync,
+            (_, key) => new ShopContext(ShopHost.AllowManyProviders(new DbContextOptionsBuilder()).UseNpgsql(
+                $"{postgres.ConnectionString};Database={_name};Search Path={key}",
+                npgsql => npgsql.MigrationsHistoryTable("history", "public")).Options)));
+        await replica.StartAsync().WaitAsync(Limit);
+        _tenants = ["north", "south"];
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => replica.Node.EnsureMigratedAsync("south"));
+
+        Assert.Contains("needs a separate history table", error.Message, StringComparison.Ordinal);
+        await replica.Node.EnsureMigratedAsync("north");
     }
 
     private Replica Create(Tool tool, Func<string, string> locate, string node = "first")

@@ -50,6 +50,11 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     public bool IsSkipped => State?.Status == LeaderJobStatus.Skipped;
 
+    /// <summary>
+    /// The version of a run-once job in the last owner's build. A plan of an earlier release shows it only by its runs.
+    /// </summary>
+    public string? OwnerVersion => State?.Plan?.Version ?? State?.Plan?.Current?.Version ?? State?.DoneVersion;
+
     /// <inheritdoc cref="RetryQueue.Served"/>
     public long ServedRetry { get; init; }
 

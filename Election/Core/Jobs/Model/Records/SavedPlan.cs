@@ -152,7 +152,8 @@ internal sealed record SavedPlan
     [JsonIgnore]
     public string? Schedule { get; init; }
 
-    [JsonIgnore]
+    /// <summary>The version of a run-once job in the build that has written the plan.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Version { get; init; }
 
     [JsonIgnore]

@@ -16,6 +16,8 @@ internal sealed class ModelTable(Rollout rollout, RolloutProcess process) : ISte
     public Task<ApplicationTables> FindTablesAsync(CancellationToken cancellationToken) =>
         Task.FromResult(Database.IsEmpty ? ApplicationTables.None : ApplicationTables.InStepSchema);
 
+    public Task<bool> HasAppliedMigrationsAsync(CancellationToken cancellationToken) => Task.FromResult(false);
+
     public Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken)
     {
         if (row is not null)
