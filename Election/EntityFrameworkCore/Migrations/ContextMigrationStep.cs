@@ -83,7 +83,11 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
     public bool HasSharedConnection { get; }
 
     public async Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) =>
-        !_hasSchema || !await IsolatedTask.Start(() => HasPendingAsync(cancellationToken));
+        !_hasSchema || await IsolatedTask.Start(async () =>
+        {
+            await using var scope = _createContext();
+            return !await HasPendingAsync(scope.Context, cancellationToken);
+        });
 
     public async Task<bool> IsEmptyAsync(CancellationToken cancellationToken)
     {
@@ -155,10 +159,14 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
 
     private async Task ApplyPendingAsync(Term term, CancellationToken cancellationToken)
     {
-        // Even with nothing pending, EF Core would need the permission to create its history table.
-        if (await IsKnownToBeUpToDateAsync(cancellationToken) && !RunsAtEachStart)
+        if (!_hasSchema)
             return;
+
         await using var scope = _createContext();
+        // Even with nothing pending, EF Core would need the permission to create its history table.
+        if (await IsKnownToBeUpToDateAsync(scope.Context, cancellationToken) && !RunsAtEachStart)
+            return;
+
         var database = scope.Context.Database;
         if (IsTestSubstitute(database))
         {
@@ -204,11 +212,11 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
         }
     }
 
-    private async Task<bool> IsKnownToBeUpToDateAsync(CancellationToken cancellationToken)
+    private async Task<bool> IsKnownToBeUpToDateAsync(DbContext context, CancellationToken cancellationToken)
     {
         try
         {
-            return await IsUpToDateAsync(cancellationToken);
+            return !await HasPendingAsync(context, cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -272,13 +280,12 @@ internal sealed class ContextMigrationStep : IMigrationStep, IMigrationHistory
         }
     }
 
-    private async Task<bool> HasPendingAsync(CancellationToken cancellationToken)
+    private async Task<bool> HasPendingAsync(DbContext context, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.Start("bookkeeping");
-        await using var scope = _createContext();
-        var pending = Providers.IsPostgres(scope.Context.Database)
-            ? await _history.ReadPendingAsync(scope.Context, cancellationToken)
-            : await scope.Context.Database.GetPendingMigrationsAsync(cancellationToken);
+        var pending = Providers.IsPostgres(context.Database)
+            ? await _history.ReadPendingAsync(context, cancellationToken)
+            : await context.Database.GetPendingMigrationsAsync(cancellationToken);
         return pending.Any();
     }
 }

@@ -105,22 +105,32 @@ internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<str
 
     private void Configure(DbTransaction transaction)
     {
-        var scope = CoversSession ? "SESSION" : "LOCAL";
-        foreach (var (name, value) in _settings.ToList())
-        {
-            Execute(transaction, "SAVEPOINT election_setting");
-            try
-            {
-                Execute(transaction, string.Create(CultureInfo.InvariantCulture, $"SET {scope} {name} = {value}"));
-            }
-            catch (DbException refused) when (refused.SqlState is not null && !refused.IsTransient)
-            {
-                // Support depends on the server's version and operating system.
-                _settings.Remove(name);
-                Execute(transaction, "ROLLBACK TO election_setting");
-            }
+        if (TrySet(transaction, _settings.Keys))
+            return;
 
-            Execute(transaction, "RELEASE election_setting");
+        // Support depends on the server's version and operating system.
+        foreach (var name in _settings.Keys.ToList())
+        {
+            if (!TrySet(transaction, [name]))
+                _settings.Remove(name);
+        }
+    }
+
+    /// <summary>Applies all the settings in one round trip, or none if the server refuses one.</summary>
+    private bool TrySet(DbTransaction transaction, IEnumerable<string> names)
+    {
+        var scope = CoversSession ? "SESSION" : "LOCAL";
+        var statements = string.Concat(names.Select(name =>
+            string.Create(CultureInfo.InvariantCulture, $"SET {scope} {name} = {_settings[name]};")));
+        try
+        {
+            Execute(transaction, $"SAVEPOINT election_setting; {statements} RELEASE election_setting");
+            return true;
+        }
+        catch (DbException refused) when (refused.SqlState is not null && !refused.IsTransient)
+        {
+            Execute(transaction, "ROLLBACK TO election_setting; RELEASE election_setting");
+            return false;
         }
     }
 }

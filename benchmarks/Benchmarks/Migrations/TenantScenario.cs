@@ -11,7 +11,14 @@ internal sealed record TenantScenario(string Title, int Count, bool HasSchemas)
     public const string Time = "start", Connections = "most connections", Memory = "memory";
 
     public static IReadOnlyList<TenantScenario> All { get; } =
-        [new("200 databases", 200, HasSchemas: false), new("2,000 schemas", 2000, HasSchemas: true)];
+    [
+        new("200 databases", 200, HasSchemas: false),
+        new("200 databases, a migration of 200 ms", 200, HasSchemas: false) { IsSlow = true },
+        new("2,000 schemas", 2000, HasSchemas: true),
+    ];
+
+    /// <summary>Whether the migration waits, as for a server on another machine that changes real data.</summary>
+    public bool IsSlow { get; init; }
 
     public string FigureOf(MigrationTool tool, string measurement) =>
         Names.Of("Tenants", tool == MigrationTool.OwnTenants ? Names.Own : $"{tool}", $"{Title}, {measurement}");

@@ -13,11 +13,17 @@ internal sealed class TenantStarts : IPart
         CREATE TABLE "__EFMigrationsHistory" ("MigrationId" varchar(150) PRIMARY KEY, "ProductVersion" varchar(32))
         """;
 
+    private const string SlowDown = """
+        CREATE FUNCTION slow_down() RETURNS trigger LANGUAGE plpgsql
+            AS 'BEGIN PERFORM pg_sleep(0.2); RETURN NULL; END';
+        CREATE TRIGGER slow_down AFTER INSERT ON "__EFMigrationsHistory" EXECUTE FUNCTION slow_down()
+        """;
+
     private static readonly TimeSpan s_sampleInterval = TimeSpan.FromMilliseconds(100);
 
     public string Name => "tenants";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromMinutes(5) * Math.Min(run.Rounds, MaxRounds);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromMinutes(8 + (3 * Math.Min(run.Rounds, MaxRounds)));
 
     public async Task MeasureAsync(Run run)
     {
@@ -32,7 +38,9 @@ internal sealed class TenantStarts : IPart
     {
         MigrationTool[] order = [MigrationTool.OwnTenants, MigrationTool.MigrateAsyncLoop];
         var samples = order.ToDictionary(tool => tool, _ => new List<Sample>());
-        for (var round = 0; round < Math.Min(run.Rounds, MaxRounds); round++)
+        // One round with 2,000 schemas takes eight minutes.
+        var rounds = scenario.HasSchemas ? 1 : Math.Min(run.Rounds, MaxRounds);
+        for (var round = 0; round < rounds; round++)
         {
             foreach (var tool in order)
                 samples[tool].Add(await SampleAsync(run, scenario, tool));
@@ -95,7 +103,7 @@ internal sealed class TenantStarts : IPart
                 : $"CREATE DATABASE {tenant}");
             await create.ExecuteNonQueryAsync(run.Stop);
             if (!scenario.HasSchemas)
-                await server.QueryAsync(CreateHistory, tenant);
+                await server.QueryAsync(scenario.IsSlow ? $"{CreateHistory}; {SlowDown}" : CreateHistory, tenant);
         }
 
         await server.QueryAsync("CHECKPOINT");

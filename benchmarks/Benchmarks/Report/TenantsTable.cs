@@ -11,6 +11,10 @@ internal sealed class TenantsTable(Findings findings)
         `AddTenantMigrations` with its default options and an election on that server, or a loop that calls
         `MigrateAsync` and clears the tenant's pool. The connections are counted every 100 ms, and include the
         election's. The memory is the process's private memory when it listens.
+
+        The migration creates one table, so both are limited by the cores that they share with the server. In
+        the rows with a migration of 200 ms, a trigger also sleeps for that long. Npgsql keeps a pool and the
+        types for each connection string, which is why the memory of both grows with the tenants.
         """;
 
     private static readonly string[] s_measurements =

@@ -31,7 +31,7 @@ internal sealed class TenantStep(
     /// <summary>Set by <see cref="TenantMigrations"/>, because a step is created before its node.</summary>
     public TenantPass Pass { private get; set; } = null!;
 
-    /// <summary>Compares a key's model with its migrations, without connecting. Null if the step has no model.</summary>
+    /// <summary>Compares a key's model with its migrations, without connecting. Null without a model.</summary>
     public Func<string, string?>? CompareModel { get; init; }
 
     public ITenantDatabase Open(string key) => open(key);

@@ -14,6 +14,13 @@ internal sealed class TenantContextDatabase(
     IMigrationStep step, ContextScope scope, DeployedMigrations deployed, Action<DbConnection> clearPool)
     : ITenantDatabase
 {
+    /// <summary>Finds a type that is neither built in, nor an array, nor the row of a table.</summary>
+    private const string FindCustomType = """
+        SELECT 1 FROM pg_type t WHERE oid >= 16384 AND typcategory <> 'A'
+            AND (typrelid = 0 OR (SELECT relkind FROM pg_class WHERE oid = typrelid) = 'c')
+        LIMIT 1
+        """;
+
     public IMigrationStep Step => step;
 
     public string Address
@@ -40,7 +47,11 @@ internal sealed class TenantContextDatabase(
     public async Task ReloadTypesAsync(CancellationToken cancellationToken)
     {
         using var untraced = Untraced.Start("types");
-        if (Providers.IsPostgres(scope.Context.Database))
+        if (!Providers.IsPostgres(scope.Context.Database))
+            return;
+
+        // A reload takes longer than a typical migration.
+        if (await CatalogQuery.HasRowAsync(scope.Context, FindCustomType, cancellationToken))
             await NpgsqlTypes.ReloadAsync(scope.Context, cancellationToken);
     }
 

@@ -20,28 +20,14 @@ internal static class TenantTables
         using var untraced = Untraced.Start("bookkeeping");
         var text = context.GetService<IRelationalTypeMappingSource>().GetMapping(typeof(string));
         var conditions = tables.Select(table => $"{lookup}({text.GenerateSqlLiteral(table)}) IS NOT NULL");
-        if (await HasRowAsync(context, $"SELECT 1 WHERE {string.Join(" OR ", conditions)}", cancellationToken))
+        var query = $"SELECT 1 WHERE {string.Join(" OR ", conditions)}";
+        if (await CatalogQuery.HasRowAsync(context, query, cancellationToken))
             return;
 
         throw new InvalidOperationException(
             $"Its history lists all migrations, but it has none of their tables, such as {first}. Each tenant's " +
             "schema needs a separate history table, and migrations that create their tables in that schema. On " +
             "PostgreSQL, select it only with Search Path in the connection string.");
-    }
-
-    private static async Task<bool> HasRowAsync(DbContext context, string query, CancellationToken cancellationToken)
-    {
-        await context.Database.OpenConnectionAsync(cancellationToken);
-        try
-        {
-            await using var command = context.Database.GetDbConnection().CreateCommand();
-            command.CommandText = query;
-            return await command.ExecuteScalarAsync(cancellationToken) is not null;
-        }
-        finally
-        {
-            await context.Database.CloseConnectionAsync();
-        }
     }
 
     /// <summary>Returns the function that resolves a table's name, or null if the server has no schemas.</summary>

@@ -105,7 +105,9 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
         const string MeetOtherTenant = """
             -- aspire-election:no-transaction
             SELECT nextval('public.arrivals');
-            DO $$ BEGIN WHILE (SELECT last_value FROM public.arrivals) < 2 LOOP PERFORM pg_sleep(0.02); END LOOP; END $$;
+            DO $$ BEGIN
+                WHILE (SELECT last_value FROM public.arrivals) < 2 LOOP PERFORM pg_sleep(0.02); END LOOP;
+            END $$;
             """;
         await using var replica = new Replica("node", _store, election => election.AddTenantSqlMigrations(
             _ => [new("1.sql", MeetOtherTenant)],
@@ -135,6 +137,24 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
 
         Assert.Contains("needs a separate history table", error.Message, StringComparison.Ordinal);
         await replica.Node.EnsureMigratedAsync("north");
+    }
+
+    [Fact]
+    public async Task The_application_can_read_a_type_that_a_tenants_migration_has_created()
+    {
+        _tenants = [_name];
+        var address = $"{postgres.ConnectionString};Database={_name}";
+        await using var replica = new Replica("node", _store, election => election.AddTenantMigrations(
+            ListAsync,
+            (_, _) => new MoodContext(
+                ShopHost.AllowManyProviders(new DbContextOptionsBuilder()).UseNpgsql(address).Options)));
+
+        await replica.StartAsync().WaitAsync(Limit);
+
+        await using var connection = new NpgsqlConnection(address);
+        await connection.OpenAsync();
+        await using var read = new NpgsqlCommand("SELECT 'calm'::mood", connection);
+        Assert.Equal("calm", await read.ExecuteScalarAsync());
     }
 
     private Replica Create(Tool tool, Func<string, string> locate, string node = "first")
@@ -167,6 +187,16 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
         Task.FromResult<IEnumerable<string>>(_tenants);
 
     private sealed class TenantContext(DbContextOptions options) : DbContext(options);
+
+    private sealed class MoodContext(DbContextOptions options) : DbContext(options);
+
+    [DbContext(typeof(MoodContext))]
+    [Migration("20270101000000_Mood")]
+    private sealed class AddMood : Migration
+    {
+        protected override void Up(MigrationBuilder migrationBuilder) =>
+            migrationBuilder.Sql("CREATE TYPE mood AS ENUM ('calm')");
+    }
 
     [DbContext(typeof(TenantContext))]
     [Migration("20270101000000_Orders")]
