@@ -7,7 +7,7 @@ namespace AspireElection.Migrations;
 /// <summary>The first schema of PostgreSQL's search path, which selects a deployment or a tenant.</summary>
 internal static partial class SchemaSelection
 {
-    /// <summary>Stands for the schema that is named after the role, which selects no tenant.</summary>
+    /// <summary>Represents the schema that is named after the role, which selects no tenant.</summary>
     public const string OfUser = "$user";
 
     /// <summary>A default of the database or the server applies to every deployment, so it selects no tenant.</summary>

@@ -14,7 +14,10 @@ internal static class FixtureParts
     ];
 
     public static IEnumerable<string> Partitioned =>
-        ["partitions", "key-requests", "key-occurrences", "key-times", "listings", "key-settings", "last-command"];
+    [
+        "partitions", "key-requests", "key-occurrences", "key-times", "listings", "key-settings", "last-command",
+        "tenants",
+    ];
 
     public static IEnumerable<string> Caches => ["cache", "refreshed-cache", "lossy-cache", "unshared-cache"];
 
@@ -38,6 +41,7 @@ internal static class FixtureParts
         "listings" => new ListingsPart(),
         "key-settings" => new KeySettingsPart(),
         "last-command" => new LastCommandPart(),
+        "tenants" => new TenantsPart(),
         "environment" => new EnvironmentPart(),
         "step-table" => new StepTablePart(),
         "steps" => new StepsPart(isChanged: true),
