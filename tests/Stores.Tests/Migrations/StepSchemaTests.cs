@@ -156,13 +156,18 @@ public sealed class StepSchemaTests(PostgresServer postgres) : SqlFileFacts(post
         Assert.Equal(500, await ReadPriceAsync());
     }
 
-    [Fact]
-    public async Task A_step_that_precedes_the_creation_of_its_schema_is_recorded_there()
+    [Theory]
+    [InlineData("CREATE SCHEMA shop")]
+    [InlineData("SELECT")]
+    public async Task A_step_whose_schema_does_not_exist_yet_is_recorded_there_after_the_later_steps(string later)
     {
         await CreateDatabaseAsync("SELECT");
 
         await using var replica = new Replica("node", Store, election =>
-            Add(election, Source.Model, "CREATE TABLE public.converted ()"));
+        {
+            Add(election, Source.Model, "CREATE TABLE public.converted ()");
+            election.AddSqlMigrations(_ => [new("1.sql", later)]);
+        });
         await replica.WaitForAsync();
 
         Assert.Equal(1L, await QueryAsync($"SELECT count(*) FROM shop.{Table}"));

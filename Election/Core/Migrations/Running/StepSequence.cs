@@ -105,6 +105,7 @@ internal sealed class StepSequence(MigrationJob job, RepeatRequest? request, Typ
             await versions.OnSucceededAsync(step);
         }
 
+        await versions.RecordRemainingAsync();
         // This precedes the record of the success, so that a crash cannot separate the two.
         if (mayHaveChangedData)
             await job.NotifyCachesAsync();

@@ -112,7 +112,7 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
             return false;
 
         var run = new TenantRun(set, tenant.Key, database, reason);
-        await set.Leases.RunAsync(tenant.Key, database.Address, run.RunAsync);
+        await set.Leases.RunAsync(tenant.Key, await database.LocateAsync(Stopping), run.RunAsync);
         return true;
     }
 

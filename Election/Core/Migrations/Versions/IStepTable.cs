@@ -14,6 +14,7 @@ internal interface IStepTable
 
     /// <summary>Creates the table if it is missing, and appends a row if there is one.</summary>
     /// <returns>Why the database has refused that, or null. An outage or a missing database throws.</returns>
+    /// <remarks>A missing schema is created for a doubt or without a row, and otherwise throws too.</remarks>
     Task<string?> TryAddAsync(StepRow? row, CancellationToken cancellationToken);
 }
 

@@ -115,9 +115,8 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         // A user who may only write to existing tables cannot even run CREATE TABLE IF NOT EXISTS.
         if (!await session.HasTableAsync(session.Schema))
         {
-            // A migration may be about to create the schema, and would fail if it existed.
-            if (row is not { Outcome: StepOutcome.Owed })
-                await session.CreateSchemaIfMissingAsync();
+            if (!await session.HasSchemaAsync())
+                await CreateSchemaAsync(session, row);
 
             var text = session.Dialect.TextType;
             await session.ExecuteAsync(
@@ -133,6 +132,11 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
         var markers = string.Join(", ", Enumerable.Range(1, values.Length - 1).Select(session.Marker));
         await session.ExecuteAsync(Insert(session.Table, session.Marker(0), markers), values);
     }
+
+    /// <summary>A later migration may create the schema, and fail if it exists. Only a doubt cannot wait.</summary>
+    private static Task CreateSchemaAsync(Session session, StepRow? row) => row?.Outcome is null or StepOutcome.InDoubt
+        ? session.ExecuteAsync($"CREATE SCHEMA {session.Dialect.Delimit(session.Schema)}")
+        : throw new InvalidOperationException($"The schema {session.Schema} does not exist.");
 
     private object Resolve(IServiceProvider services)
     {
@@ -203,12 +207,8 @@ internal sealed class StepTable(string election, Type service, IServiceScopeFact
             return session with { SearchPath = path, Schema = client.FindSchema() ?? path.FirstOrDefault("") };
         }
 
-        /// <summary>Even <c>IF NOT EXISTS</c> would need the permission to create a schema.</summary>
-        public async Task CreateSchemaIfMissingAsync()
-        {
-            if (Schema.Length > 0 && (await QueryAsync(Dialect.FindSchema!, _ => true, Schema)).Count == 0)
-                await ExecuteAsync($"CREATE SCHEMA {Dialect.Delimit(Schema)}");
-        }
+        public async Task<bool> HasSchemaAsync() =>
+            Schema.Length == 0 || (await QueryAsync(Dialect.FindSchema!, _ => true, Schema)).Count > 0;
 
         public string Marker(int index) => Dialect.HasNamedParameters ? $"@p{index}" : $"${index + 1}";
 

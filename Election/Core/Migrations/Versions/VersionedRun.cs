@@ -26,7 +26,7 @@ internal sealed class VersionedRun(
     /// <exception cref="InvalidOperationException">It is unclear whether a step has run.</exception>
     public async Task DecideAsync()
     {
-        foreach (var step in _steps.UnrecordedDoubts)
+        foreach (var step in _steps.ListUnrecorded(StepOutcome.InDoubt))
             await RecordDoubtAsync(step);
 
         foreach (var service in _steps.ByService)
@@ -107,6 +107,25 @@ internal sealed class VersionedRun(
         _owed.Remove(step);
         _steps.OnSucceeded(step);
         await RecordAsync(step);
+    }
+
+    /// <summary>After the last step, adds the rows for which no schema existed at their turn.</summary>
+    public async Task RecordRemainingAsync()
+    {
+        foreach (var step in _steps.ListUnrecorded(StepOutcome.Succeeded))
+        {
+            try
+            {
+                await step.Table!.TryAddAsync(row: null, cancellationToken);
+            }
+            catch (Exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The database is missing or unavailable. A later run adds the row.
+                continue;
+            }
+
+            await RecordAsync(step);
+        }
     }
 
     /// <summary>Records that a step has returned after the lease was lost, so that it is not repeated.</summary>

@@ -26,9 +26,9 @@ internal sealed class VersionedSteps(IReadOnlyList<IMigrationStep> steps, string
 
     private IEnumerable<IGrouping<string, VersionedStep>> Services => _identities.Values.GroupBy(step => step.Service);
 
-    /// <summary>The steps whose doubt only this process knows, because their database was unavailable.</summary>
-    public IReadOnlyList<IMigrationStep> UnrecordedDoubts =>
-        [.. _identities.Keys.Where(step => _unrecorded.GetValueOrDefault(step) == StepOutcome.InDoubt)];
+    /// <summary>Lists the steps whose outcome has no row, as their database or schema was unavailable.</summary>
+    public IReadOnlyList<IMigrationStep> ListUnrecorded(StepOutcome outcome) =>
+        [.. _identities.Keys.Where(step => _unrecorded.TryGetValue(step, out var found) && found == outcome)];
 
     public VersionedStep IdentityOf(IMigrationStep step) => _identities[step];
 

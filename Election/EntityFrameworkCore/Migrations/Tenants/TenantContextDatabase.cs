@@ -23,23 +23,23 @@ internal sealed class TenantContextDatabase(
 
     public IMigrationStep Step => step;
 
-    public string Address
-    {
-        get
-        {
-            if (!IsRelational)
-                return "";
-
-            var options = RelationalOptionsExtension.Extract(scope.Context.GetService<IDbContextOptions>());
-            var connection = Providers.GetConnection(scope.Context.Database).ConnectionString;
-            return $"{connection}\n{options.MigrationsHistoryTableSchema}\n{options.MigrationsHistoryTableName}";
-        }
-    }
-
     /// <summary>An in-memory provider has no migrations, and its database does not outlive the process.</summary>
     public bool IsCoveredByVersion => IsRelational && deployed.Includes(scope.Context.Database.GetMigrations());
 
     private bool IsRelational => scope.Context.Database.IsRelational();
+
+    public async Task<string> LocateAsync(CancellationToken cancellationToken)
+    {
+        if (!IsRelational)
+            return "";
+
+        var database = scope.Context.Database;
+        var path = Providers.IsPostgres(database) ? await TryReadSearchPathAsync(cancellationToken) : null;
+        var connection = Providers.GetConnection(database);
+        var options = RelationalOptionsExtension.Extract(scope.Context.GetService<IDbContextOptions>());
+        var history = $"{options.MigrationsHistoryTableSchema}.{options.MigrationsHistoryTableName}";
+        return string.Join('\n', connection.DataSource, connection.Database, path, history);
+    }
 
     public Task ThrowIfHistoryIsSharedAsync(CancellationToken cancellationToken) =>
         TenantTables.ThrowIfMissingAsync(scope.Context, cancellationToken);
@@ -51,7 +51,7 @@ internal sealed class TenantContextDatabase(
             return;
 
         // A reload takes longer than a typical migration.
-        if (await CatalogQuery.HasRowAsync(scope.Context, FindCustomType, cancellationToken))
+        if (await CatalogQuery.ReadAsync(scope.Context, FindCustomType, cancellationToken) is not null)
             await NpgsqlTypes.ReloadAsync(scope.Context, cancellationToken);
     }
 
@@ -61,6 +61,21 @@ internal sealed class TenantContextDatabase(
         {
             if (IsRelational)
                 clearPool(Providers.GetConnection(scope.Context.Database));
+        }
+    }
+
+    /// <summary>An interceptor may select the tenant's schema, so that all tenants share one pool.</summary>
+    private async Task<object?> TryReadSearchPathAsync(CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.Start("bookkeeping");
+        try
+        {
+            return await CatalogQuery.ReadAsync(scope.Context, "SHOW search_path", cancellationToken);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The step creates a missing database, and reports any other error.
+            return null;
         }
     }
 }

@@ -21,7 +21,7 @@ internal static class TenantTables
         var text = context.GetService<IRelationalTypeMappingSource>().GetMapping(typeof(string));
         var conditions = tables.Select(table => $"{lookup}({text.GenerateSqlLiteral(table)}) IS NOT NULL");
         var query = $"SELECT 1 WHERE {string.Join(" OR ", conditions)}";
-        if (await CatalogQuery.HasRowAsync(context, query, cancellationToken))
+        if (await CatalogQuery.ReadAsync(context, query, cancellationToken) is not null)
             return;
 
         throw new InvalidOperationException(

@@ -21,7 +21,8 @@ internal sealed class TenantSqlDatabase : ITenantDatabase
 
     public IMigrationStep Step { get; }
 
-    public string Address => _source.Value.ConnectionString;
+    public Task<string> LocateAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(_source.Value.ConnectionString);
 
     public async ValueTask DisposeAsync()
     {

@@ -82,8 +82,6 @@ internal sealed class TenantWorld(TimeProvider clock)
 
         public IMigrationStep Step => this;
 
-        public string Address => _key;
-
         public string Name => "schema";
 
         public string Version => $"{_schema}";
@@ -95,6 +93,8 @@ internal sealed class TenantWorld(TimeProvider clock)
         private bool IsMigrated => _world.Down.Contains(_key)
             ? throw new SocketException()
             : _world.Schemas.GetValueOrDefault(_key) >= _schema;
+
+        public Task<string> LocateAsync(CancellationToken cancellationToken) => Task.FromResult(_key);
 
         public Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) => Task.FromResult(IsMigrated);
 

@@ -1,9 +1,11 @@
+using System.Data.Common;
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.EntityFrameworkCore;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 using Npgsql;
@@ -14,6 +16,15 @@ namespace AspireElection.Tests.Migrations.Tenants;
 public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncDisposable
 {
     private const string CreateOrders = "CREATE TABLE IF NOT EXISTS orders (id int); ALTER TABLE orders ADD note text";
+
+    /// <summary>Ends only if two tenants execute it concurrently.</summary>
+    private const string MeetOtherTenant = """
+        SELECT nextval('public.arrivals');
+        DO $$ BEGIN
+            WHILE (SELECT last_value FROM public.arrivals) < 2 LOOP PERFORM pg_sleep(0.02); END LOOP;
+        END $$;
+        """;
+
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     private readonly string _name = $"t{Guid.NewGuid():n}";
@@ -102,21 +113,32 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
         await postgres.QueryAsync($"CREATE DATABASE {_name}");
         await postgres.QueryAsync("CREATE SEQUENCE arrivals", _name);
         _tenants = ["north", "south"];
-        const string MeetOtherTenant = """
-            -- aspire-election:no-transaction
-            SELECT nextval('public.arrivals');
-            DO $$ BEGIN
-                WHILE (SELECT last_value FROM public.arrivals) < 2 LOOP PERFORM pg_sleep(0.02); END LOOP;
-            END $$;
-            """;
         await using var replica = new Replica("node", _store, election => election.AddTenantSqlMigrations(
-            _ => [new("1.sql", MeetOtherTenant)],
+            _ => [new("1.sql", $"-- aspire-election:no-transaction\n{MeetOtherTenant}")],
             ListAsync,
             (_, key) => $"{postgres.ConnectionString};Database={_name};Search Path={key}"));
 
         await replica.StartAsync().WaitAsync(Limit);
 
         Assert.DoesNotContain(replica.Log, line => line.Contains("failed for tenant", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Tenants_whose_schemas_an_interceptor_selects_are_migrated_concurrently()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_name}");
+        await postgres.QueryAsync("CREATE SEQUENCE arrivals", _name);
+        _tenants = ["north", "south"];
+        await using var replica = new Replica("node", _store, election => election.AddTenantMigrations(
+            ListAsync,
+            (_, key) => new MeetingContext(ShopHost.AllowManyProviders(new DbContextOptionsBuilder())
+                .UseNpgsql($"{postgres.ConnectionString};Database={_name}")
+                .AddInterceptors(new SchemaSelector(key)).Options)));
+
+        await replica.StartAsync().WaitAsync(Limit);
+
+        const string Count = "SELECT count(*) FROM pg_tables WHERE tablename = '__EFMigrationsHistory'";
+        Assert.Equal(2L, await postgres.QueryAsync(Count, _name));
     }
 
     [Fact]
@@ -187,6 +209,25 @@ public sealed class PostgresTenantTests(PostgresServer postgres) : IClassFixture
         Task.FromResult<IEnumerable<string>>(_tenants);
 
     private sealed class TenantContext(DbContextOptions options) : DbContext(options);
+
+    private sealed class SchemaSelector(string schema) : DbConnectionInterceptor
+    {
+        public override async Task ConnectionOpenedAsync(
+            DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default)
+        {
+            await using var select = new NpgsqlCommand($"SET search_path = {schema}", (NpgsqlConnection)connection);
+            await select.ExecuteNonQueryAsync(cancellationToken);
+        }
+    }
+
+    private sealed class MeetingContext(DbContextOptions options) : DbContext(options);
+
+    [DbContext(typeof(MeetingContext))]
+    [Migration("20270101000000_Meet")]
+    private sealed class Meet : Migration
+    {
+        protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql(MeetOtherTenant);
+    }
 
     private sealed class MoodContext(DbContextOptions options) : DbContext(options);
 

@@ -29,8 +29,6 @@ internal sealed class TenantsPart : FixturePart
     {
         public IMigrationStep Step => this;
 
-        public string Address => key;
-
         public string Name => "tenants";
 
         public string Version => "1";
@@ -38,6 +36,8 @@ internal sealed class TenantsPart : FixturePart
         public string? VersionedName => null;
 
         public string? SkipReason => null;
+
+        public Task<string> LocateAsync(CancellationToken cancellationToken) => Task.FromResult(key);
 
         public Task<bool> IsUpToDateAsync(CancellationToken cancellationToken) => Task.FromResult(true);
 
