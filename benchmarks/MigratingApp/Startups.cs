@@ -58,7 +58,8 @@ internal static class Startups
     public static WebApplication WithTenants(WebApplicationBuilder builder, string folder)
     {
         builder.AddElection(Shop).UsePostgres(Shop).AddTenantMigrations(
-            (_, _) => Task.FromResult(ListTenants(folder)), (_, key) => CreateContext(builder.Configuration, key));
+            (_, _) => Task.FromResult<IEnumerable<string>>(ListTenants(folder)),
+            (_, key) => CreateContext(builder.Configuration, key));
         return builder.Build();
     }
 
@@ -77,8 +78,7 @@ internal static class Startups
     }
 
     /// <summary>Each key is the setting that selects the tenant's database or schema.</summary>
-    private static IEnumerable<string> ListTenants(string folder) =>
-        File.ReadAllLines(Path.Combine(folder, "tenants.txt"));
+    private static string[] ListTenants(string folder) => File.ReadAllLines(Path.Combine(folder, "tenants.txt"));
 
     private static ShopContext CreateContext(IConfiguration settings, string key) => new(
         new DbContextOptionsBuilder<ShopContext>().UseNpgsql($"{settings.GetConnectionString(Shop)};{key}").Options);

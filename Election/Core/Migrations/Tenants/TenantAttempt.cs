@@ -1,5 +1,5 @@
 using AspireElection.Stores;
-using Microsoft.Extensions.Logging;
+using AspireElection.Telemetry;
 
 namespace AspireElection.Migrations;
 
@@ -37,7 +37,7 @@ internal sealed class TenantAttempt(TenantSet set, Tenant tenant, TenantReason r
     /// <returns>False if the source no longer returns the key, or an observing node has become active.</returns>
     public async Task<bool> RunAsync()
     {
-        using var scope = Node.Logger.BeginScope("Tenant '{Tenant}'", UntrustedText.Line(tenant.Key));
+        using var scope = TenantLog.BeginScope(Node.Logger, UntrustedText.Line(tenant.Key));
         await using var database = set.Step.Open(tenant.Key);
         var isUpToDate = reason is TenantReason.Verify or TenantReason.Observe && await IsUpToDateAsync(database);
         tenant.MayHaveStaleTypes |= !isUpToDate;

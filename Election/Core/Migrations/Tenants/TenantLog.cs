@@ -5,6 +5,10 @@ namespace AspireElection.Telemetry;
 /// <summary>Log messages about the migrations of tenants.</summary>
 internal static partial class TenantLog
 {
+    /// <summary>Names the tenant in the messages of its step and of its database's client.</summary>
+    public static readonly Func<ILogger, string, IDisposable?> BeginScope =
+        LoggerMessage.DefineScope<string>("Tenant '{Tenant}'");
+
     [LoggerMessage(
         310, LogLevel.Information, "Election '{Election}': migrating {Step} for {Pending} of {Count} tenants")]
     public static partial void Beginning(ILogger logger, string election, string step, int pending, int count);

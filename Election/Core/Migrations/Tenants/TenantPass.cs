@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using AspireElection.Jobs;
-using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
