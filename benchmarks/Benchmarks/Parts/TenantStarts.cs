@@ -116,7 +116,8 @@ internal sealed class TenantStarts : IPart
             "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND starts_with(datname, $1)");
         count.Parameters.AddWithValue(prefix);
         var most = 0L;
-        while (await Task.WhenAny(until, Task.Delay(s_sampleInterval)) != until)
+        using var timer = new PeriodicTimer(s_sampleInterval);
+        while (await timer.WaitForNextTickAsync() && !until.IsCompleted)
             most = Math.Max(most, (long)(await count.ExecuteScalarAsync())!);
 
         return most;
