@@ -97,6 +97,9 @@ internal sealed class TestOwners(
     private static bool IsHeldBack(PartitionNode node, string key) =>
         node.Service.Gate.Wait is not null && node.Local.Find(key) is { Runner.IsPlanned: true };
 
+    private static bool IsBrokenTenant(PartitionNode node, string key) =>
+        node.Local.Find(key) is { Runner.IsPlanned: true } && node.Service.Work.Tenants?.FindError(key) is not null;
+
     private static bool HasStarted(PartitionNode node, string key)
     {
         if (!node.Service.IsEnabled || node.IsLeaving)
@@ -152,7 +155,8 @@ internal sealed class TestOwners(
         foreach (var key in keys)
         {
             await clock.UntilAsync(
-                () => HasStarted(node, key) || (IsHeldBack(node, key) && clock.GetTimestamp() >= heldBackUntil),
+                () => HasStarted(node, key) || IsBrokenTenant(node, key) ||
+                    (IsHeldBack(node, key) && clock.GetTimestamp() >= heldBackUntil),
                 cancellationToken);
         }
 

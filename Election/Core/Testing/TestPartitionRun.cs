@@ -39,6 +39,9 @@ internal static class TestPartitionRun
                 var canStillEnd = lease.Runner.IsPlanned || lease.Slot.IsBusy;
                 if (!canStillEnd && !ended.Task.IsCompleted)
                     throw CreateLostException(job, key);
+
+                if (!lease.Slot.IsBusy && node.Service.Work.Tenants?.FindError(key) is { } broken)
+                    throw broken;
             }
 
             return await ended.Task;

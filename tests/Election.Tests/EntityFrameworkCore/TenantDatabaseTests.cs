@@ -2,11 +2,15 @@ using System.Collections.Concurrent;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
+using AspireElection.Stores.Sql;
+using AspireElection.Testing;
 using AspireElection.Tests.Hosting;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AspireElection.Tests.EntityFrameworkCore;
 
@@ -72,6 +76,51 @@ public sealed class TenantDatabaseTests : IDisposable
         await host.StopAsync();
         Assert.Equal(1, await CountOrdersAsync("west"));
         Assert.Equal(0, await CountOrdersAsync("north"));
+    }
+
+    [Fact]
+    public async Task A_test_that_advances_its_clock_waits_for_the_schema_of_a_new_tenant_but_not_of_a_broken_one()
+    {
+        await using var test = new TestElection(new FakeTimeProvider(new(2027, 3, 1, 12, 0, 0, TimeSpan.Zero)));
+        await using var replica = new Replica("node", test, election => election
+            .AddTenantMigrations(ListTenantsAsync, CreateContext)
+            .AddPartitionedJob("orders", JobSchedule.Cron("0 2 * * *"), ListTenantsAsync, AddOrderAsync));
+        await replica.StartAsync();
+        await test.LeadAsync(replica.Node);
+
+        _tenants = [.. _tenants, "west", Unconfigured];
+        await test.AdvanceAsync(TimeSpan.FromDays(3)).WaitAsync(s_patience);
+
+        Assert.Equal(3, await CountOrdersAsync("north"));
+        Assert.Equal(3, await CountOrdersAsync("west"));
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => test.RunJobAsync(replica.Node, "orders").WaitAsync(s_patience));
+        Assert.EndsWith("It has no connection string.", error.Message, StringComparison.Ordinal);
+
+        async Task AddOrderAsync(JobContext context, CancellationToken token)
+        {
+            await using var shop = CreateContext(context.Services, context.Partition!.Key);
+            shop.Orders.Add(new Order());
+            await shop.SaveChangesAsync(token);
+        }
+    }
+
+    [Fact]
+    public async Task A_SQL_store_keeps_the_records_of_the_tenants()
+    {
+        Directory.CreateDirectory(_folder.Path);
+        var address = $"Data Source={Path.Combine(_folder.Path, "store.db")};Pooling=False";
+        await using var store = SqlStore.Create(() => new SqliteConnection(address));
+        _tenants = [.. Enumerable.Range(1, 40).Select(number => $"t{number}")];
+        await using (await new Replica("first", store, Add).StartAsync())
+            Assert.Equal(40, _opened.Distinct().Count());
+
+        _opened.Clear();
+        await using var second = await new Replica("second", store, Add).StartAsync();
+
+        Assert.Empty(_opened);
+
+        void Add(ElectionBuilder election) => election.AddTenantMigrations(ListTenantsAsync, CreateContext);
     }
 
     [Fact]

@@ -58,11 +58,11 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
     public async Task A_starting_follower_can_use_a_type_that_is_created_again_in_a_restored_database()
     {
         await using var migrators = await ConnectAsync();
-        await using var migrator = await Create("migrator", migrators).LeadAsync();
+        await using var migrator = await CreateWithoutVersion("migrator", migrators).LeadAsync();
         await migrator.WaitForAsync();
         await postgres.QueryAsync("DROP TYPE size", _database);
         await using var followers = await ConnectAsync();
-        await using var follower = await Create("follower", followers).StartAsync();
+        await using var follower = await CreateWithoutVersion("follower", followers).StartAsync();
         await follower.Node.Work.Workload.Migrator!.Migrated.WaitAsync(TimeSpan.FromMinutes(1));
 
         await migrator.Node.RunJobAsync("migrations");
@@ -108,6 +108,12 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
         await using var connection = await source.OpenConnectionAsync();
         return source;
     }
+
+    /// <summary>Run again repeats only a step without a version.</summary>
+    private Replica CreateWithoutVersion(string node, NpgsqlDataSource source) => new(node, _store, election => election
+        .ListenFirst()
+        .AddMigrations<IServiceProvider>((_, _) => postgres.QueryAsync("CREATE TYPE size AS ENUM ('small')", _database))
+        .Services.AddSingleton(source));
 
     private Replica Create(string node, NpgsqlDataSource source, string registration = "data source") =>
         new(node, _store, election =>

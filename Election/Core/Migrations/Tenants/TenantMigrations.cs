@@ -90,6 +90,11 @@ internal sealed class TenantMigrations
         }
     }
 
+    /// <summary>Returns why a key's last attempt has failed, or null.</summary>
+    public Exception? FindError(string key) => _steps
+        .Select(step => step.Set.Find(key)?.Failure is { } failure ? CreateError(step.Set, key, failure) : null)
+        .FirstOrDefault(error => error is not null);
+
     public void Start()
     {
         foreach (var step in _steps)
@@ -202,14 +207,14 @@ internal sealed class TenantMigrations
             _stopping.Token.ThrowIfCancellationRequested();
             // An attempt has no result only if the key has left the list, or the node has left standby.
             if (tenant.Failure is { } failure && set.Find(key) == tenant)
-            {
-                throw new InvalidOperationException(
-                    $"Election '{_node.Election}': {set.Step.Name} is not migrated for tenant " +
-                    $"'{UntrustedText.Line(key, maxLength: 100)}': {failure.Error}",
-                    failure.Exception);
-            }
+                throw CreateError(set, key, failure);
         }
     }
+
+    private InvalidOperationException CreateError(TenantSet set, string key, TenantFailure failure) => new(
+        $"Election '{_node.Election}': {set.Step.Name} is not migrated for tenant " +
+        $"'{UntrustedText.Line(key, maxLength: 100)}': {failure.Error}",
+        failure.Exception);
 
     private sealed record Entry(TenantSet Set, TenantTurn Turn, TenantWatcher Watcher);
 }
