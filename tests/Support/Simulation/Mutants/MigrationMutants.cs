@@ -28,7 +28,8 @@ internal static class MigrationMutants
         new("the store decides about a marked step", "a step is skipped in a new database",
             In("Versions/StepRules", "_ => StepVerdict.Unclear", "_ => StepVerdict.Done")),
         new("the database's row does not count", "a step that is not idempotent is applied twice",
-            In("Versions/StepRules", "Succeeded) => StepVerdict.Done", "Succeeded) => StepVerdict.Pending")),
+            In("Versions/StepRules", "Succeeded) => StepVerdict.Done", "Succeeded) => StepVerdict.Pending"),
+            In("Versions/VersionedRun", "if (found == StepInDatabase.Succeeded)", "if (false)")),
     ];
 
     private static Edit In(string type, string original, string replacement) =>
