@@ -58,7 +58,7 @@ public static class TenantMigrationsExtensions
             var leaseDuration = CandidateFactory.GetOptions(services, name).LeaseDuration;
             var logger = CandidateFactory.CreateLogger(services);
             return new TenantStep(
-                typeof(TContext).Name, migrations.Version, KeySource.InScope(services, tenants), Open, options)
+                typeof(TContext).Name, migrations.Version, KeySource.OfTenants(services, tenants), Open, options)
             {
                 CompareModel = key => CreateStep(key).ReportMismatch(),
             };

@@ -16,8 +16,8 @@ internal sealed record Workload(
     /// <summary>Null unless the candidate belongs to a host and has work.</summary>
     public JobMonitor? Monitor { get; init; }
 
-    /// <inheritdoc cref="WorkContext.Tenants"/>
-    public TenantMigrations? Tenants => Context?.Tenants;
+    /// <summary>Null unless the node migrates tenants.</summary>
+    public TenantMigrations? Tenants => (TenantMigrations?)Context?.Tenants;
 
     /// <summary>Why the migrations or those of some tenants are failing, or null.</summary>
     public string? MigrationFailure => Migrator?.Failure ?? Tenants?.Failure;

@@ -1,5 +1,3 @@
-using AspireElection.Migrations;
-
 namespace AspireElection.Jobs;
 
 /// <summary>What all jobs and services under one lease need.</summary>
@@ -19,7 +17,7 @@ internal sealed record WorkContext(
     public Func<string, bool> IsHeldBack { get; set; } = static _ => false;
 
     /// <summary>Null unless the node migrates tenants. Set before the candidate starts.</summary>
-    public TenantMigrations? Tenants { get; set; }
+    public ITenantSchemas? Tenants { get; set; }
 
     /// <summary>Whether a job may start. Later admissions do not change the function's results.</summary>
     public Func<string, bool> Admission

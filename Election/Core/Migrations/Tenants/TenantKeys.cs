@@ -1,4 +1,3 @@
-using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Timing;
 
@@ -88,9 +87,7 @@ internal sealed class TenantKeys(
                 throw new TimeoutException("an earlier call ignores its cancellation token, and has not returned");
 
             using var untraced = Untraced.Start("tenants");
-            var keys = await KeySource.CallAsync(
-                step.Source, KeySource.MaxListed, node, started => _source = started, stopping);
-            onListed(keys.Keys.ToHashSet());
+            onListed(await step.Source(node, started => _source = started, stopping));
             Volatile.Write(ref _listedMark, call.Mark);
             Listed?.Invoke();
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Timing;
 
@@ -6,7 +7,7 @@ namespace AspireElection.Migrations;
 
 /// <summary>The tenant steps of one process, as requests, partitions and the health check see them.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and late callers read its token.")]
-internal sealed class TenantMigrations
+internal sealed class TenantMigrations : ITenantSchemas
 {
     private readonly ElectionContext _node;
     private readonly Migrator _migrator;
@@ -59,38 +60,12 @@ internal sealed class TenantMigrations
     public Task EnsureAsync(string key, CancellationToken cancellationToken) =>
         IsEnsured(key) ? Task.CompletedTask : EnsureEachAsync(key, cancellationToken);
 
-    /// <summary>Whether a partition must wait for its key's schema. The schedulers are woken when that ends.</summary>
-    /// <param name="key">The partition's key.</param>
-    /// <param name="mark">A mark from after the partition's source has returned the key.</param>
-    public bool HoldsBack(string key, long mark)
+    public Func<bool> Watch(string key)
     {
-        foreach (var (set, _, watcher) in _steps)
-        {
-            if (!Awaits(set))
-                continue;
-
-            // The flags precede the second check, so that no change is missed between the two.
-            Interlocked.Exchange(ref _awaitsTenant, true);
-            if (set.Find(key) is null)
-            {
-                Interlocked.Exchange(ref _awaitsList, true);
-                watcher.Demand(mark);
-            }
-
-            if (Awaits(set))
-                return true;
-        }
-
-        return false;
-
-        bool Awaits(TenantSet set)
-        {
-            var isListCurrent = set.Keys.ListedMark > mark;
-            return set.Find(key) is { } tenant ? !tenant.IsMigrated : !isListCurrent;
-        }
+        var mark = TenantKeys.CreateMark();
+        return () => HoldsBack(key, mark);
     }
 
-    /// <summary>Returns why a key's last attempt has failed, or null.</summary>
     public Exception? FindError(string key) => _steps
         .Select(step => step.Set.Find(key)?.Failure is { } failure ? CreateError(step.Set, key, failure) : null)
         .FirstOrDefault(error => error is not null);
@@ -121,6 +96,37 @@ internal sealed class TenantMigrations
         set.Keys.Listed += () => WakeSchedulersIf(ref _awaitsList);
         step.Pass = new TenantPass(set, turn);
         _steps.Add(new(set, turn, new TenantWatcher(set)));
+    }
+
+    /// <summary>Whether a partition must wait for its key's schema.</summary>
+    /// <param name="key">The partition's key.</param>
+    /// <param name="mark">A mark from after the partition's source has returned the key.</param>
+    private bool HoldsBack(string key, long mark)
+    {
+        foreach (var (set, _, watcher) in _steps)
+        {
+            if (!Awaits(set))
+                continue;
+
+            // The flags precede the second check, so that no change is missed between the two.
+            Interlocked.Exchange(ref _awaitsTenant, true);
+            if (set.Find(key) is null)
+            {
+                Interlocked.Exchange(ref _awaitsList, true);
+                watcher.Demand(mark);
+            }
+
+            if (Awaits(set))
+                return true;
+        }
+
+        return false;
+
+        bool Awaits(TenantSet set)
+        {
+            var isListCurrent = set.Keys.ListedMark > mark;
+            return set.Find(key) is { } tenant ? !tenant.IsMigrated : !isListCurrent;
+        }
     }
 
     private void WakeSchedulersIf(ref bool isAwaited)

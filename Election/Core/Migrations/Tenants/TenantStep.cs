@@ -1,18 +1,24 @@
 using AspireElection.Jobs;
-using AspireElection.Partitions;
 
 namespace AspireElection.Migrations;
+
+/// <summary>Calls the application's source of tenants within a time limit, and returns its validated keys.</summary>
+/// <param name="node">The context of the main election.</param>
+/// <param name="onCalled">Receives the application's task, which may outlast the limit.</param>
+/// <param name="cancellationToken">Cancels the call.</param>
+internal delegate Task<IReadOnlySet<string>> TenantSource(
+    ElectionContext node, Action<Task> onCalled, CancellationToken cancellationToken);
 
 /// <summary>A step that runs another step once for each key that the application's source returns.</summary>
 /// <param name="name">What the step migrates.</param>
 /// <param name="version">Identifies the migrations that this build would apply to each tenant.</param>
-/// <param name="source">The application's key source, which is called with a separate scope.</param>
+/// <param name="source">The application's key source.</param>
 /// <param name="open">Creates the client of a key's database, without connecting. It may block.</param>
 /// <param name="options">The step's options.</param>
 internal sealed class TenantStep(
     string name,
     string version,
-    Func<CancellationToken, Task<IEnumerable<PartitionKey>>> source,
+    TenantSource source,
     Func<string, ITenantDatabase> open,
     TenantMigrationOptions options) : IMigrationStep
 {
@@ -24,7 +30,7 @@ internal sealed class TenantStep(
 
     public string? SkipReason => null;
 
-    public Func<CancellationToken, Task<IEnumerable<PartitionKey>>> Source => source;
+    public TenantSource Source => source;
 
     public TenantMigrationOptions Options => options;
 

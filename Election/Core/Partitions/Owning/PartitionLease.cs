@@ -1,5 +1,4 @@
 using AspireElection.Jobs;
-using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -57,8 +56,8 @@ internal sealed class PartitionLease
         var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
         if (context.Tenants is { } tenants && service.Definition.ListKeys is not null)
         {
-            var mark = TenantKeys.CreateMark();
-            context.IsHeldBack = name => service.Work.IsHeldBack(name) || tenants.HoldsBack(key, mark);
+            var lacksSchema = tenants.Watch(key);
+            context.IsHeldBack = name => service.Work.IsHeldBack(name) || lacksSchema();
         }
 
         Runner = new WorkRunner(context, [service.Definition.Work])

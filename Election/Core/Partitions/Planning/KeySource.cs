@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -41,6 +42,15 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         service.Times.KeyRefreshPeriod + service.Times.LeaseDuration;
 
     private ElectionContext Context => service.Context;
+
+    /// <summary>Gives the source of a step's tenants the scopes, limits and checks of a partitions' source.</summary>
+    public static TenantSource OfTenants(
+        IServiceProvider services, Func<IServiceProvider, CancellationToken, Task<IEnumerable<PartitionKey>>> source)
+    {
+        var scoped = InScope(services, source);
+        return async (node, onCalled, token) =>
+            (await CallAsync(scoped, MaxListed, node, onCalled, token)).Keys.ToHashSet();
+    }
 
     /// <summary>Gives each call of the application's function a separate scope.</summary>
     public static Func<CancellationToken, Task<IEnumerable<PartitionKey>>> InScope(

@@ -94,7 +94,7 @@ public static class TenantSqlMigrationsExtensions
             return new TenantStep(
                 prototype.Name,
                 prototype.Version,
-                KeySource.InScope(services, tenants),
+                KeySource.OfTenants(services, tenants),
                 key => new TenantSqlDatabase(services, scoped => CreateSource(scoped, key), CreateStep),
                 options.Tenants);
 

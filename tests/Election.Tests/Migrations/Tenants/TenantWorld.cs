@@ -64,7 +64,7 @@ internal sealed class TenantWorld(TimeProvider clock)
         election.AddMigrationStep(services => new TenantStep(
             "schema",
             $"{schema}",
-            KeySource.InScope(services, ListAsync),
+            KeySource.OfTenants(services, ListAsync),
             key => new Database(this, DatabaseOf(key), schema),
             new() { MaxBrokenTenants = maxBroken }));
 

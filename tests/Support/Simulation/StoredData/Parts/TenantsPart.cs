@@ -1,7 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
-using AspireElection.Partitions;
 
 namespace AspireElection.Tests.StoredData.Parts;
 
@@ -10,9 +9,9 @@ internal sealed class TenantsPart : FixturePart
 {
     public override void Add(FixtureNode node, ElectionBuilder election)
     {
-        List<PartitionKey> keys = [new("acme"), new("zoë")];
+        IReadOnlySet<string> keys = new HashSet<string> { "acme", "zoë" };
         election.AddMigrationStep(_ => new TenantStep(
-            "tenants", "1", _ => Task.FromResult(keys.AsEnumerable()), key => new Database(node, key), new()));
+            "tenants", "1", (_, _, _) => Task.FromResult(keys), key => new Database(node, key), new()));
     }
 
     public override Task RecordAsync(FixtureNode leader) => leader.Election.WaitForJobAsync("migrations");
